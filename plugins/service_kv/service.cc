@@ -15,7 +15,6 @@
 #include "cluster/scheduler.h"
 #include "cluster/settings_notices.h"
 #include "cluster/usage_estimator.h"
-#include "cluster/usage_survey.h"
 #include "cluster/wiped_members.h"
 #include "diagnostics/diagnostics.h"
 #include "events/event_recorder.h"
@@ -25,6 +24,7 @@
 #include "recovery/partial_txns.h"
 #include "recovery/recovery.h"
 #include "request/engine_flusher.h"
+#include "runtime/loops.h"
 #include "shard/value_record.h"
 #include "split/split_driver.h"
 #include "versioned/keyspace_admin.h"
@@ -146,7 +146,10 @@ void KvPlugin::make_components() {
   gateway_.access()->audit = parts.add<AuditLog>(host());
   parts.add<EngineFlusher>(&shared_, this);
   control_ = parts.add<Control>(
-      &shared_, [this](auto topology, auto replicas) { begin(topology, std::move(replicas)); },
+      &shared_,
+      [this](auto topology, auto replicas) {
+        if (!stopping_) jobs()->spawn(begin(topology, std::move(replicas)));
+      },
       [this](const auto& topology) { set_topology(topology); });
   shared_.drive_split = [this](Router* router, ShardReplica* replica) {
     SplitDriver::start(router, control_, replica);
@@ -156,8 +159,7 @@ void KvPlugin::make_components() {
   genesis_ = parts.add<Genesis>(
       host(), yaml_, [this](const GenesisRecord& record) { joined(record); }, split_guard,
       initial_data_);
-  auto* estimator = parts.add<UsageEstimator>(host(), shared_.storage);
-  auto* usage = parts.add<UsageSurvey>(host()->loop(0), rpc_.get(), estimator);
+  auto* usage = parts.add<UsageEstimator>(host(), shared_.storage);
   gatherer_ = parts.add<Gatherer>(&shared_, yaml_, genesis_, needed<Membership>(host()), usage);
   auto* last_backup = parts.add<LastBackup>(host());
   backups_ = parts.add<Backups>(&shared_, last_backup);
@@ -177,10 +179,8 @@ void KvPlugin::make_components() {
                           config->duration_ns("wiped_after", kWipedAfterNs));
   parts.add<MemberSearch>(host(), yaml_.peers);
   expulsion_ = parts.add<Expulsion>(host(), [this](const std::string& why) { expelled(why); });
-  const OnEveryLoop every_loop = std::bind_front(&KvPlugin::on_every_loop, this);
-  auto* notices = parts.add<DepartureNotices>(&shared_, every_loop);
-  departure_ = parts.add<Departure>(&shared_, gatherer_, notices, every_loop);
-  add_cluster_documents(gatherer_, checks, &operations_.documents);
+  departure_ = parts.add<Departure>(&shared_, gatherer_);
+  add_cluster_documents(jobs(), gatherer_, checks, &operations_.documents);
   add_diagnostics(
       {&shared_, gatherer_, needed<Membership>(host()), last_backup, gateway_.samplers(),
        [this](const Presented& caller) { return gateway_.readable_keys(caller); }},
@@ -270,23 +270,19 @@ void KvPlugin::joined(const GenesisRecord& record) {
                   host()->config()->duration_ns("consensus.election_timeout", 1'000'000'000));
 }
 
-void KvPlugin::begin(std::shared_ptr<const Topology> topology, Control::ReplicasAtStart replicas) {
-  if (stopping_) return;
-  auto shared = std::make_shared<Control::ReplicasAtStart>(std::move(replicas));
-  on_every_loop([topology, shared](Router* router) { router->begin(topology, *shared); },
-                [this, topology] { serve(*topology); });
-}
-
-void KvPlugin::serve(const Topology& topology) {
-  if (stopping_) return;
+Async<> KvPlugin::begin(std::shared_ptr<const Topology> topology,
+                        Control::ReplicasAtStart replicas) {
+  const auto open = [&](uint32_t loop) { shared_.routers[loop]->begin(topology, replicas); };
+  co_await on_every_loop(host()->loop(0), host(), open);
+  if (stopping_) co_return;
   control_->follow();
-  for (const std::string& difference : settings_notices(host()->config(), *topology.control)) {
+  for (const std::string& difference : settings_notices(host()->config(), *topology->control)) {
     log_line(host(), LogLevel::warning, difference);
   }
-  if (expulsion_->expelled()) return;
+  if (expulsion_->expelled()) co_return;
   ready_ = true;
-  log_line(host(), LogLevel::info, "serving ", topology.shards(), " shards as ",
-           topology.node_id(topology.own_number), "; cluster size ", topology.members.size());
+  log_line(host(), LogLevel::info, "serving ", topology->shards(), " shards as ",
+           topology->node_id(topology->own_number), "; cluster size ", topology->members.size());
 }
 
 void KvPlugin::set_topology(const std::shared_ptr<const Topology>& topology) {
@@ -301,23 +297,8 @@ void KvPlugin::expelled(const std::string& why) {
   ready_ = false;
   shared_.draining = true;
   components_->set_expelled(why);
-  on_every_loop([](Router* router) { router->leave(); }, [] {});
-}
-
-void KvPlugin::on_every_loop(std::function<void(Router*)> each, std::function<void()> after) {
-  retain();
-  auto missing = std::make_shared<uint32_t>(host()->loop_count());
-  auto shared_each = std::make_shared<std::function<void(Router*)>>(std::move(each));
-  auto shared_after = std::make_shared<std::function<void()>>(std::move(after));
   for (auto& router : shared_.routers) {
-    post(router->own_loop(), [this, one = router.get(), missing, shared_each, shared_after] {
-      (*shared_each)(one);
-      post(host()->loop(0), [this, missing, shared_after] {
-        if (--*missing != 0) return;
-        const auto self = Ref<KvPlugin>::adopt(this);
-        (*shared_after)();
-      });
-    });
+    post(router->own_loop(), [one = router.get()] { one->leave(); });
   }
 }
 
@@ -374,45 +355,51 @@ void KvPlugin::stop(Completion* done) noexcept {
   ready_ = false;
   shared_.draining = true;
   if (!components_) return done->complete(ok_status());
+  shutdown_ = shut_down(done);
+}
+
+Async<> KvPlugin::shut_down(Completion* done) {
+  Loop* home = host()->loop(0);
   host()->peers()->set_handler(kChannelService, nullptr);
   host()->metrics_hub()->remove_refresher(this);
   rpc_->stop();
-  // Each router, and the components together.
-  auto running = std::make_shared<size_t>(shared_.routers.size() + 1);
-  const auto stopped = [this, running, done] {
-    post(host()->loop(0), [this, running, done] {
-      if (--*running == 0) finish_stop(done);
-    });
-  };
   gateway_.stop_auditing();
-  components_->stop(stopped);
-  for (auto& router : shared_.routers) {
-    post(router->own_loop(), [this, one = router.get(), stopped] {
-      gateway_.stop(one->own_loop());
-      backups_->views()->stop(one->own_loop());
-      one->stop(completion([stopped](Status) { stopped(); }));
-    });
-  }
+  Resumer components_stopped;
+  components_->stop([&components_stopped] { components_stopped.resume(); });
+  std::vector<Async<>> routers;
+  routers.reserve(shared_.routers.size());
+  for (auto& router : shared_.routers) routers.push_back(stop_router(router.get()));
+  co_await components_stopped;
+  co_await when_all(std::move(routers));
+
+  // What the loops still hand each other arrives within two rounds: there, and back. After those
+  // each router is destroyed on its own loop, where its timers belong.
+  const auto nothing = [](uint32_t /*loop*/) {};
+  const auto destroy_router = [this](uint32_t loop) { shared_.routers[loop].reset(); };
+  co_await on_every_loop(home, host(), nothing);
+  co_await on_every_loop(home, host(), nothing);
+  co_await on_every_loop(home, host(), destroy_router);
+  shared_.routers.clear();
+  gatherer_ = nullptr;  // drain() tests these two
+  departure_ = nullptr;
+  components_.reset();
+  rpc_.reset();
+  // `done` may destroy the plugin, and this frame with it, so the job must have returned by then.
+  post(home, [done] { done->complete(ok_status()); });
 }
 
-// What the loops still hand each other arrives within two rounds: there, and back. After those each
-// router is destroyed on its own loop, where its timers belong.
-void KvPlugin::finish_stop(Completion* done) {
-  const auto nothing = [](Router*) {};
-  const auto destroy = [this](Router* router) {
-    shared_.routers[router->own_loop()->index()].reset();
+// Not in_scope(): the router's stop waits for the jobs of its scope.
+Async<> KvPlugin::stop_router(Router* router) {
+  Resumer stopped;
+  const auto report = [&stopped, home = host()->loop(0)](Status) {
+    post(home, [&stopped] { stopped.resume(); });
   };
-  const auto end = [this, done] {
-    shared_.routers.clear();
-    gatherer_ = nullptr;  // drain() tests these two
-    departure_ = nullptr;
-    components_.reset();
-    rpc_.reset();
-    done->complete(ok_status());
-  };
-  on_every_loop(nothing, [this, nothing, destroy, end] {
-    on_every_loop(nothing, [this, destroy, end] { on_every_loop(destroy, end); });
+  post(router->own_loop(), [this, router, report] {
+    gateway_.stop(router->own_loop());
+    backups_->views()->stop(router->own_loop());
+    router->stop(completion(report));
   });
+  co_await stopped;
 }
 
 }  // namespace grey::kv

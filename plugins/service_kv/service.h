@@ -64,13 +64,12 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   void make_components();
   void make_access_components();
   void joined(const GenesisRecord& record);
-  void begin(std::shared_ptr<const Topology> topology, Control::ReplicasAtStart replicas);
-  void serve(const Topology& topology);
+  Async<> begin(std::shared_ptr<const Topology> topology, Control::ReplicasAtStart replicas);
   void set_topology(const std::shared_ptr<const Topology>& topology);
   void expelled(const std::string& why);
-  // Runs on every loop, then `after` on loop 0.
-  void on_every_loop(std::function<void(Router*)> each, std::function<void()> after);
-  void finish_stop(Completion* done);
+  Async<> shut_down(Completion* done);
+  Async<> stop_router(Router* router);
+  Scope* jobs() { return shared_.routers[0]->calls(); }  // of loop 0
 
   ServiceFace service_face_{this};
   ClientGateway gateway_{this};
@@ -97,6 +96,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   AdminOperations operations_;
   std::atomic<bool> ready_{false};
   bool stopping_ = false;
+  Async<> shutdown_;         // in no scope, because it outlives them all
   bool was_member_ = false;  // when it started
   std::atomic<uint64_t> malformed_logged_ns_{0};
   Ref<Instrument> used_bytes_;

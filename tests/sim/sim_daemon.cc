@@ -147,7 +147,10 @@ Ref<Plugin> SimDaemon::start_plugin(const testkit::SimPlugin& plugin,
   if (!status.ok()) {
     problem_ = "plugin " + name + " does not start: " +
                (error.text[0] != '\0' ? std::string(error.text) : grey::describe(status));
-    if (options_.consensus || options_.membership) failed_plugin_ = made;
+    // The service has jobs even after a failed start, so it must not be destroyed without a stop.
+    const bool is_service = plugin.descriptor == plugins_.service.descriptor;
+    if (is_service || options_.consensus || options_.membership) failed_plugin_ = made;
+    if (is_service && made) made->stop(completion([](Status) {}));
     return {};
   }
   loaded_.push_back({name, made});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/awaited_calls.h"
 #include "cluster/genesis_message.h"
 #include "control/quorum_check.h"
 #include "runtime/peer_rpc.h"
@@ -28,33 +29,33 @@ Job* waiting_job(ControlState* state, uint64_t id) {
 }  // namespace
 
 Admissions::Admissions(RouterShared* shared, Control* control, Scheduler* scheduler)
-    : shared_(shared),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       control_(control),
       scheduler_(scheduler),
-      host_(shared->host),
-      loop_(host_->loop(0)),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
+      host_(shared->host) {}
 
 void Admissions::set_topology(const std::shared_ptr<const Topology>& topology) {
-  topology_ = topology;
-  look();
+  const bool first = !std::exchange(topology_, topology);
+  first ? scope_.spawn(run()) : changed_.notify();
 }
 
-void Admissions::look() {
-  if (stopped_) return;
-  bool busy = false;
-  for (const Member* member : topology_->members) {
-    if (member->state != MemberPhase::joining) continue;
-    invite(*member);
-    busy = true;
+Async<> Admissions::run() {
+  while (!scope_.stopping()) {
+    bool busy = false;
+    for (const Member* member : topology_->members) {
+      if (member->state != MemberPhase::joining) continue;
+      invite(*member);
+      busy = true;
+    }
+    const auto& jobs = topology_->control->jobs;
+    if (std::ranges::any_of(jobs, [](const auto& each) { return waits_for_node(each.second); })) {
+      busy = true;
+      if (!probing_ && scheduler_->leads()) scope_.spawn(probe_next());
+    }
+    const uint64_t again_ns = busy ? scope_.now_ns() + kAdmissionLookNs : kNoDeadline;
+    co_await scope_.wait(&changed_, again_ns);
   }
-  const auto& jobs = topology_->control->jobs;
-  if (std::any_of(jobs.begin(), jobs.end(),
-                  [](const auto& each) { return waits_for_node(each.second); })) {
-    busy = true;
-    if (probed_.empty() && scheduler_->leads()) probe_next();
-  }
-  if (busy) timer_->arm(loop_->now_ns() + kAdmissionLookNs);
 }
 
 void Admissions::invite(const Member& member) {
@@ -68,11 +69,11 @@ void Admissions::invite(const Member& member) {
   message.record = topology_->record_for(member.number, replica->replica_id);
   const std::vector<uint8_t> bytes = encode_genesis_message(message);
   const ByteView part{bytes.data(), bytes.size()};
-  // What is lost is said again by the timer.
+  // What is lost is said again by run().
   send_to_peer(host_, member.number, part);
 }
 
-void Admissions::probe_next() {
+Async<> Admissions::probe_next() {
   const auto& jobs = topology_->control->jobs;
   const auto waits = [](const auto& each) { return waits_for_node(each.second); };
   // One that nobody has looked for yet comes first.
@@ -82,16 +83,19 @@ void Admissions::probe_next() {
   if (next == jobs.end()) next = std::find_if(jobs.upper_bound(last_job_), jobs.end(), waits);
   if (next == jobs.end()) next = std::find_if(jobs.begin(), jobs.end(), waits);
   last_job_ = next->first;
-  probed_ = next->second.subject;
-  host_->peers()->probe(probed_.c_str(), this);
-}
+  const std::string address = next->second.subject;
 
-// Completes a stop that waited for the probe in flight.
-bool Admissions::finish_stop() {
-  if (!stopped_) return false;
-  probed_.clear();
-  std::exchange(stopped_, [] {})();
-  return true;
+  probing_ = true;
+  const ProbeResult found = co_await probe_address(host_, address);
+  // Admitting this node force-removes the silent one, which needs current reports.
+  if (found.node && scheduler_->is_silent(replaced_member())) co_await scheduler_->look_anew();
+  probing_ = false;
+  if (scope_.stopping()) co_return;
+  if (found.node) {
+    judge(*found.node, address);
+  } else {
+    note("waiting for " + address + ": " + found.error, false);
+  }
 }
 
 // The member that the probed node is to replace; 0 if there is none.
@@ -101,17 +105,7 @@ uint32_t Admissions::replaced_member() const {
   return job == jobs.end() ? 0 : job->second.replaces;
 }
 
-void Admissions::probed(Status status, const PeerInfo* info, const char* why) noexcept {
-  if (finish_stop()) return;
-  if (!status.ok()) return note("waiting for " + probed_ + ": " + why, false);
-  if (!scheduler_->is_silent(replaced_member())) return judge(newcomer_of(*info));
-  // Admitting this node force-removes the silent one, which needs current reports.
-  scheduler_->look_anew([this, newcomer = newcomer_of(*info)] {
-    if (!finish_stop()) judge(newcomer);
-  });
-}
-
-void Admissions::judge(const Newcomer& newcomer) {
+void Admissions::judge(const Newcomer& newcomer, const std::string& address) {
   const ControlState& now = *topology_->control;
   const uint32_t old = replaced_member();
   const Member* leaving = now.member(old);
@@ -121,19 +115,18 @@ void Admissions::judge(const Newcomer& newcomer) {
                 false);
   }
   const uint32_t gives_way = dead ? old : 0;
-  const std::string refusal = refuse_newcomer(now, newcomer, probed_, gives_way);
+  const std::string refusal = refuse_newcomer(now, newcomer, address, gives_way);
   if (!refusal.empty()) return note(refusal, true);
   const ScheduleView* latest = scheduler_->latest();
   if (dead && leaving->belongs()) {
-    if (!latest) return probed_.clear();  // another node leads now
+    if (!latest) return;  // another node leads now
     const QuorumCheck quorums = check_quorums(now, latest->seen);
     if (!quorums.safe()) return note(quorums.reason, !quorums.lost.empty());
     const std::string why = why_not_give_up(now, latest->seen, old);
     if (!why.empty()) return note(why, false);
   }
   const uint64_t replicas = latest && leaving ? groups_on(now, latest->seen, old) : 0;
-  const auto edit = [=, id = last_job_, address = probed_,
-                     now_ms = host_->clock()->wall_ms()](ControlState* state) {
+  const auto edit = [=, id = last_job_, now_ms = host_->clock()->wall_ms()](ControlState* state) {
     Job* job = waiting_job(state, id);
     if (!job || !refuse_newcomer(*state, newcomer, address, gives_way).empty()) return false;
     job->replicas = replicas;
@@ -144,9 +137,8 @@ void Admissions::judge(const Newcomer& newcomer) {
     }
     return true;
   };
-  probed_.clear();
-  control_->writer()->change(edit, loop_->now_ns() + kAdmissionChangeNs,
-                             [this](KvCode) { scheduler_->hurry(); });
+  scope_.spawn(control_->writer()->change(edit, scope_.now_ns() + kAdmissionChangeNs),
+               [this](KvCode) { scheduler_->hurry(); });
 }
 
 // Into the job, so that whoever asks for it reads the reason. `final`: it ends the job.
@@ -163,17 +155,8 @@ void Admissions::note(const std::string& why, bool final) {
     job->note = why;
     return true;
   };
-  probed_.clear();
-  control_->writer()->change(edit, loop_->now_ns() + kAdmissionChangeNs, [](KvCode) {});
-}
-
-void Admissions::stop(Stopped stopped) {
-  timer_ = {};
-  if (probed_.empty()) {
-    stopped_ = [] {};
-    return stopped();
-  }
-  stopped_ = std::move(stopped);
+  scope_.spawn(control_->writer()->change(edit, scope_.now_ns() + kAdmissionChangeNs),
+               [](KvCode) {});
 }
 
 }  // namespace grey::kv

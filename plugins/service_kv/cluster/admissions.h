@@ -4,7 +4,6 @@
 #ifndef GREY_SERVICE_KV_ADMISSIONS_H_
 #define GREY_SERVICE_KV_ADMISSIONS_H_
 
-#include <functional>
 #include <memory>
 #include <string>
 
@@ -17,34 +16,28 @@
 namespace grey::kv {
 
 // Everything on loop 0.
-class Admissions final : public Component, private ProbeDone, private Task {
+class Admissions final : public JobComponent {
  public:
   Admissions(RouterShared* shared, Control* control, Scheduler* scheduler);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
-  void stop(Stopped stopped) override;
 
  private:
-  void run() noexcept override { look(); }
-  void look();
+  Async<> run();
   void invite(const Member& member);
-  void probe_next();
-  bool finish_stop();
+  Async<> probe_next();
   uint32_t replaced_member() const;
-  void probed(Status status, const PeerInfo* info, const char* why) noexcept override;
-  void judge(const Newcomer& newcomer);
+  void judge(const Newcomer& newcomer, const std::string& address);
   void note(const std::string& why, bool final);
 
   RouterShared* shared_;
   Control* control_;
   Scheduler* scheduler_;
   Host* host_;
-  Loop* loop_;
   std::shared_ptr<const Topology> topology_;
-  Ref<Timer> timer_;
-  std::string probed_;     // the address that is being asked; "": none
+  Signal changed_;  // the topology
+  bool probing_ = false;
   uint64_t last_job_ = 0;  // whose address was asked last: they take turns
-  std::function<void()> stopped_;
 };
 
 }  // namespace grey::kv

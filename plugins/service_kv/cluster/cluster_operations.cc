@@ -10,20 +10,21 @@ using Respond = AdminOperation::Respond;
 
 }  // namespace
 
-void add_cluster_documents(Gatherer* gatherer, ReplicaChecks* checks, AdminTable* documents) {
-  const auto gathered = [gatherer](const VerbRequest& request, const Respond& respond) {
-    gatherer->gather([respond, name = request.name](const ClusterView& view) {
-      respond(make_document(name, view));
+void add_cluster_documents(Scope* scope, Gatherer* gatherer, ReplicaChecks* checks,
+                           AdminTable* documents) {
+  const auto gathered = [scope, gatherer](const VerbRequest& request, const Respond& respond) {
+    scope->spawn(gatherer->gather(), [respond, name = request.name](const auto& view) {
+      respond(make_document(name, *view));
     });
   };
-  const auto with_usage = [gatherer](const VerbRequest& request, const Respond& respond) {
-    gatherer->gather_with_usage([respond, name = request.name](const ClusterView& view) {
-      respond(make_document(name, view));
+  const auto with_usage = [scope, gatherer](const VerbRequest& request, const Respond& respond) {
+    scope->spawn(gatherer->gather_with_usage(), [respond, name = request.name](const auto& view) {
+      respond(make_document(name, *view));
     });
   };
-  const auto node_ready = [gatherer](const VerbRequest&, const Respond& respond) {
-    gatherer->gather_locally(
-        [respond](const ClusterView& view) { respond(node_ready_document(view)); });
+  const auto node_ready = [scope, gatherer](const VerbRequest&, const Respond& respond) {
+    scope->spawn(gatherer->gather_locally(),
+                 [respond](const auto& view) { respond(node_ready_document(*view)); });
   };
   const auto verified = [checks](const VerbRequest&, const Respond& respond) {
     respond({200, checks->json()});

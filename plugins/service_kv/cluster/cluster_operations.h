@@ -10,7 +10,8 @@
 
 namespace grey::kv {
 
-void add_cluster_documents(Gatherer* gatherer, ReplicaChecks* checks, AdminTable* documents);
+void add_cluster_documents(Scope* scope, Gatherer* gatherer, ReplicaChecks* checks,
+                           AdminTable* documents);
 void add_cluster_actions(ClusterVerbs* verbs, Transfers* transfers, ReplicaChecks* checks,
                          AdminTable* actions);
 

@@ -18,7 +18,7 @@
 namespace grey::kv {
 
 // Everything on loop 0.
-class ClusterVerbs final : public Component, private Task {
+class ClusterVerbs final : public JobComponent {
  public:
   using Done = std::function<void(Document)>;
 
@@ -31,59 +31,49 @@ class ClusterVerbs final : public Component, private Task {
   void get_settings(uint64_t deadline_ns, const Done& done);
   // This node has left the cluster: from now on it responds from its last control state.
   void set_expelled(const std::string& why) override;
-  void stop(Stopped stopped) override;
 
  private:
-  // Somebody who waits for the end of a job.
-  struct Waiter {
-    uint64_t job;  // 0: none was needed
-    std::string subject;
-    uint64_t deadline_ns;
-    Done done;
-  };
+  // The response that ends a verb early; nothing if the verb can proceed.
+  using Failure = std::optional<Document>;
 
-  // A cluster that was just founded knows itself in a moment.
-  void ask_later(const VerbRequest& request, Done done);
-  void route(const VerbRequest& request, Done done);
+  // These two own the request, which the other steps borrow.
+  Async<Document> serve_client(VerbRequest request);
+  Async<Document> serve_peer(VerbRequest request);
+  Async<Document> route(const VerbRequest& request);
   // If the request asks for the job that removed this node.
   std::optional<Document> describe_own_removal(const VerbRequest& request) const;
-  void carry_out(const VerbRequest& request, Done done);
-  void add(const VerbRequest& request, Done done);
-  void replace_member(const VerbRequest& request, const std::string& address,
-                      const std::string& replaced, Done done);
-  // Calls `proceed` with reports that are newer than this call in the scheduler, or else `failed`.
-  void with_current_reports(Done failed, std::function<void()> proceed);
-  void remove(const VerbRequest& request, Done done);
-  void remove_as_seen(const VerbRequest& request, Done done);
+  Async<Document> carry_out(const VerbRequest& request);
+  Async<Document> add(const VerbRequest& request);
+  Async<Document> replace_member(const VerbRequest& request, const std::string& address,
+                                 const std::string& replaced);
+  // Waits until the scheduler has reports that are newer than this call.
+  Async<Failure> refresh_reports();
+  Async<Document> remove(const VerbRequest& request);
   // `edit` returns the job's id, or 0 when all is as it should be; or it says why nothing is
   // changed.
   using JobEdit = std::function<uint64_t(ControlState* state, std::string* refusal)>;
   enum class JobWait { until_ended, until_begun };
-  void begin(const std::string& subject, JobEdit edit, const VerbRequest& request, Done done,
-             JobWait wait = JobWait::until_ended);
-  void list_jobs(Done done);
-  void confirm_balance();
-  void catch_up(uint64_t deadline_ns, std::function<void()> done);
+  Async<Document> begin(std::string subject, JobEdit edit, const VerbRequest& request,
+                        JobWait wait = JobWait::until_ended);
+  Async<Document> list_jobs();
+  Async<Document> confirm_balance();
+  Async<> catch_up(uint64_t deadline_ns);
+  Async<Document> read_settings(uint64_t deadline_ns);
   // `current`: the latest plan is newer than the request, and includes every earlier change.
   Document job_list(bool current) const;
-  void get_job(const VerbRequest& request, Done done);
-  void cancel(const VerbRequest& request, Done done);
-  void set(const VerbRequest& request, Done done);
-  void finalize(const VerbRequest& request, Done done);
-  void raise_level(uint32_t level, const VerbRequest& request, Done done);
-  void rename_keys(const VerbRequest& request, Done done);
-  // Calls `proceed` with the level that all members support if none is older or down, or else
-  // `failed`.
-  void with_all_upgraded(Done failed, std::function<void(uint32_t level)> proceed);
-  void rotate_key(const VerbRequest& request, Done done);
-  void split(const VerbRequest& request, Done done);
-  void split_as_seen(const VerbRequest& request, Done done);
-  // One of the two is called.
-  void change(ControlWriter::Edit edit, uint64_t deadline_ns, ControlWriter::Done changed,
-              Done failed);
-  void wait_for(uint64_t job, const std::string& subject, uint64_t deadline_ns, Done done);
-  void run() noexcept override { look(); }
-  void look();
+  Async<Document> get_job(const VerbRequest& request);
+  Async<Document> cancel(const VerbRequest& request);
+  Async<Document> set(const VerbRequest& request);
+  Async<Document> finalize(const VerbRequest& request);
+  Async<Document> rename_keys(const VerbRequest& request);
+  // Fails if current reports show a member that is older or down.
+  Async<Failure> check_all_upgraded();
+  Async<Document> rotate_key(const VerbRequest& request);
+  Async<Document> split(const VerbRequest& request);
+  Async<Failure> change(ControlWriter::Edit edit, uint64_t deadline_ns);
+  // For the end of a job; 0: none was needed.
+  Async<Document> wait_for(uint64_t job, std::string subject, uint64_t deadline_ns);
+  static Document shutting_down();
   const ControlState* state() const;
   Document describe(const Job& job) const;
   // The response to a request whose work `job` has already done.
@@ -94,14 +84,10 @@ class ClusterVerbs final : public Component, private Task {
   RouterShared* shared_;
   Control* control_;
   Scheduler* scheduler_;
-  Loop* loop_;
   std::shared_ptr<const Topology> topology_;
-  Relay relay_;
+  Scope relays_{&scope_};  // owns no jobs; stopping it interrupts the relayed requests
   std::string expelled_;  // why this node is no longer a member; empty while it is one
-  std::vector<Waiter> waiters_;
-  std::vector<Done> listings_;  // wait for confirm_balance(), which runs while there are any
-  std::vector<std::pair<VerbRequest, Done>> early_;  // of before the control state was known
-  Ref<Timer> timer_;
+  SharedRounds<Document> listings_{&scope_, [this] { return confirm_balance(); }};
 };
 
 }  // namespace grey::kv

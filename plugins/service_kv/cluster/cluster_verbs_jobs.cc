@@ -148,45 +148,37 @@ bool is_balanced(const ControlState& state, const ScheduleView& latest) {
 
 }  // namespace
 
-void ClusterVerbs::list_jobs(Done done) {
+Async<Document> ClusterVerbs::list_jobs() {
   const ScheduleView* before = scheduler_->latest();
   const bool all_linked = std::ranges::all_of(topology_->members, [this](const Member* member) {
     return member->number == topology_->own_number ||
            shared_->routers[0]->linked_to(member->number);
   });
-  if (!timer_ || !before || !all_linked || before->write_failed ||
+  if (!before || !all_linked || before->write_failed ||
       moving_groups(*state(), before->seen, before->plan) != 0) {
-    return done(job_list(false));
+    co_return job_list(false);
   }
-  listings_.push_back(std::move(done));
-  if (listings_.size() == 1) confirm_balance();
+  const auto list = co_await listings_.next();
+  co_return *list;
 }
 
 // The latest plan can be seconds old. Before reporting that nothing moves, this reads the control
 // state linearizably and plans again. Requests that arrive meanwhile share the next round.
-void ClusterVerbs::confirm_balance() {
-  const auto respond = [this, count = std::ssize(listings_)](bool current) {
-    const Document list = job_list(current);
-    const std::vector<Done> served(listings_.begin(), listings_.begin() + count);
-    listings_.erase(listings_.begin(), listings_.begin() + count);
-    if (!listings_.empty()) confirm_balance();
-    for (const Done& done : served) done(list);
-  };
-  auto revision = std::make_shared<uint64_t>(0);
-  const auto read = [revision](ControlState* state) {
-    *revision = state->revision;
+Async<Document> ClusterVerbs::confirm_balance() {
+  if (scope_.stopping()) co_return shutting_down();
+  uint64_t revision = 0;
+  const auto read = [&revision](ControlState* state) {
+    revision = state->revision;
     return false;
   };
-  const auto plan_again = [this, revision, respond](KvCode code) {
-    if (!timer_) return;
-    if (code != KvCode::ok) return respond(false);
-    scheduler_->look_anew([this, revision, respond, asked_ns = loop_->now_ns()] {
-      if (!timer_) return;
-      const ScheduleView* latest = scheduler_->latest();
-      respond(latest && latest->seen.at_ns >= asked_ns && latest->state->revision >= *revision);
-    });
-  };
-  control_->writer()->change(read, loop_->now_ns() + kConfirmBalanceNs, plan_again);
+  const KvCode code =
+      co_await control_->writer()->change(read, scope_.now_ns() + kConfirmBalanceNs);
+  const uint64_t asked_ns = scope_.now_ns();
+  if (code == KvCode::ok) co_await scheduler_->look_anew();
+  if (scope_.stopping()) co_return shutting_down();
+  const ScheduleView* latest = scheduler_->latest();
+  co_return job_list(code == KvCode::ok && latest && latest->seen.at_ns >= asked_ns &&
+                     latest->state->revision >= revision);
 }
 
 Document ClusterVerbs::job_list(bool current) const {
@@ -206,73 +198,64 @@ Document ClusterVerbs::job_list(bool current) const {
 
 // This node's copy of the control state may lack a job that has just begun, so only a linearizable
 // read shows that there is none.
-void ClusterVerbs::get_job(const VerbRequest& request, Done done) {
+Async<Document> ClusterVerbs::get_job(const VerbRequest& request) {
   const uint64_t id = job_at(fields_of(request.body));
-  if (state()->jobs.contains(id)) return wait_for(id, "", request.deadline_ns, std::move(done));
-  auto exists = std::make_shared<bool>(false);
-  const auto read = [id, exists](ControlState* state) {
-    *exists = state->jobs.contains(id);
-    return false;
-  };
-  const auto respond = [this, id, exists, done, deadline_ns = request.deadline_ns](KvCode code) {
-    if (!timer_ || code != KvCode::ok) {
-      return done(nobody_leads("the control group did not confirm its jobs in time"));
+  bool exists = state()->jobs.contains(id);
+  if (!exists) {
+    const auto read = [id, &exists](ControlState* state) {
+      exists = state->jobs.contains(id);
+      return false;
+    };
+    const KvCode code = co_await control_->writer()->change(read, request.deadline_ns);
+    if (scope_.stopping() || code != KvCode::ok) {
+      co_return nobody_leads("the control group did not confirm its jobs in time");
     }
-    *exists ? wait_for(id, "", deadline_ns, done) : done(no_such_job());
-  };
-  control_->writer()->change(read, request.deadline_ns, respond);
+  }
+  if (!exists) co_return no_such_job();
+  co_return co_await wait_for(id, "", request.deadline_ns);
 }
 
-void ClusterVerbs::cancel(const VerbRequest& request, Done done) {
+Async<Document> ClusterVerbs::cancel(const VerbRequest& request) {
   const uint64_t id = job_at(fields_of(request.body));
   const auto known = state()->jobs.find(id);
   if (known != state()->jobs.end() && known->second.state == JobState::cancelled) {
-    return done(describe_repeat(request, known->second));
+    co_return describe_repeat(request, known->second);
   }
-  auto refusal = std::make_shared<std::optional<Document>>();
-  const auto edit = [refusal, id, previews = is_preview(request),
+  Failure refusal;
+  const auto edit = [&refusal, id, previews = is_preview(request),
                      now_ms = shared_->host->clock()->wall_ms()](ControlState* state) {
-    refusal->reset();
+    refusal.reset();
     const auto job = state->jobs.find(id);
-    if (job == state->jobs.end()) *refusal = no_such_job();
+    if (job == state->jobs.end()) refusal = no_such_job();
     if (job == state->jobs.end() || job->second.state == JobState::cancelled) return false;
     const std::string why = take_back(state, &job->second, now_ms);
-    if (!why.empty()) *refusal = unsafe(why);
+    if (!why.empty()) refusal = unsafe(why);
     return why.empty() && !previews;
   };
-  const auto changed = [this, id, refusal, done, request](KvCode) {
-    if (*refusal) return done(**refusal);
-    if (is_preview(request)) return done(preview_document(true));
-    wait_for(id, "", request.deadline_ns, done);
-  };
-  change(edit, request.deadline_ns, changed, done);
+  const Failure failure = co_await change(edit, request.deadline_ns);
+  if (failure) co_return *failure;
+  if (refusal) co_return *refusal;
+  if (is_preview(request)) co_return preview_document(true);
+  co_return co_await wait_for(id, "", request.deadline_ns);
 }
 
-void ClusterVerbs::with_all_upgraded(Done failed, std::function<void(uint32_t)> proceed) {
-  scheduler_->look_anew([this, failed = std::move(failed), proceed = std::move(proceed)] {
-    const ScheduleView* latest = scheduler_->latest();
-    if (!timer_ || !latest) {
-      return failed(nobody_leads("the control group leader may have changed"));
-    }
-    const std::string why = why_not_finalize(*state(), latest->seen);
-    why.empty() ? proceed(common_level(*state(), latest->seen)) : failed(unsafe(why));
-  });
+Async<ClusterVerbs::Failure> ClusterVerbs::check_all_upgraded() {
+  const Failure failure = co_await refresh_reports();
+  if (failure) co_return nobody_leads("the control group leader may have changed");
+  const std::string why = why_not_finalize(*state(), scheduler_->latest()->seen);
+  if (why.empty()) co_return std::nullopt;
+  co_return unsafe(why);
 }
 
-void ClusterVerbs::finalize(const VerbRequest& request, Done done) {
-  with_all_upgraded(done, [this, request, done](uint32_t level) {
-    if (level < kKeyspaceLevel || topology_->hides_keyspace_keys()) {
-      return raise_level(level, request, done);
-    }
-    check_reserved_prefix(shared_->routers[0].get(), request.deadline_ns,
-                          [this, level, request, done](std::optional<Document> refusal) {
-                            if (!timer_) return done(nobody_leads("this node is shutting down"));
-                            refusal ? done(std::move(*refusal)) : raise_level(level, request, done);
-                          });
-  });
-}
-
-void ClusterVerbs::raise_level(uint32_t level, const VerbRequest& request, Done done) {
+Async<Document> ClusterVerbs::finalize(const VerbRequest& request) {
+  Failure failure = co_await check_all_upgraded();
+  if (failure) co_return *failure;
+  const uint32_t level = common_level(*state(), scheduler_->latest()->seen);
+  if (level >= kKeyspaceLevel && !topology_->hides_keyspace_keys()) {
+    failure = co_await check_reserved_prefix(shared_->routers[0].get(), request.deadline_ns);
+    if (scope_.stopping()) co_return shutting_down();
+    if (failure) co_return *failure;
+  }
   const std::string subject = "level " + std::to_string(level);
   const auto raise = [=, now_ms = shared_->host->clock()->wall_ms()](ControlState* state,
                                                                      std::string*) {
@@ -281,54 +264,55 @@ void ClusterVerbs::raise_level(uint32_t level, const VerbRequest& request, Done 
     state->cluster.next_level = level;
     return begin_job(state, JobKind::finalize, subject, now_ms).id;
   };
-  begin(subject, raise, request, std::move(done));
+  co_return co_await begin(subject, raise, request);
 }
 
 // Version 0.3.0 leaves these keys out of the watch history, so its replicas would differ.
-void ClusterVerbs::rename_keys(const VerbRequest& request, Done done) {
-  const auto rename = [this, request, done](uint32_t /*level*/) {
-    rename_reserved_keys(shared_->routers[0].get(), request, done);
-  };
-  const uint32_t level = state()->cluster.level;
-  level >= kKeyspaceLimitsLevel ? rename(level) : with_all_upgraded(done, rename);
+Async<Document> ClusterVerbs::rename_keys(const VerbRequest& request) {
+  if (state()->cluster.level < kKeyspaceLimitsLevel) {
+    const Failure failure = co_await check_all_upgraded();
+    if (failure) co_return *failure;
+  }
+  co_return co_await rename_reserved_keys(shared_->routers[0].get(), request);
 }
 
-void ClusterVerbs::rotate_key(const VerbRequest& request, Done done) {
+Async<Document> ClusterVerbs::rotate_key(const VerbRequest& request) {
   if (!shared_->membership_keys) {
-    return done(unsafe("there is no gossip key: the membership plugin does not use one"));
+    co_return unsafe("there is no gossip key: the membership plugin does not use one");
   }
   const GossipKeyRules rules = scheduler_->gossip_key_rules();
   if (!rules.wanted || state()->gossip.sealing == 0) {
-    return done(unsafe(
+    co_return unsafe(
         rules.wanted ? "the first gossip key is still being distributed; retry later"
-                     : "there is no gossip key: gossip encryption requires security.tls.enabled"));
+                     : "there is no gossip key: gossip encryption requires security.tls.enabled");
   }
   const auto rotate = [fresh = rules.fresh, now_ms = shared_->host->clock()->wall_ms()](
                           ControlState* state, std::string*) {
     return rotate_gossip_key(state, fresh, now_ms);
   };
-  begin("the key of gossip", rotate, request, std::move(done));
+  co_return co_await begin("the key of gossip", rotate, request);
 }
 
 void ClusterVerbs::get_settings(uint64_t deadline_ns, const Done& done) {
-  const auto respond = [this, done] {
-    if (state() && expelled_.empty()) return done({200, json::serialize(settings_of(*state()))});
-    done(error_document(503, "starting",
-                        "this node has not loaded the cluster state, or is not a member", true));
-  };
-  if (!topology_ || !expelled_.empty()) return respond();
-  // Without a quorum, readers must not queue up in front of a recovery's changes.
-  if (!control_->writer()->idle()) return respond();
-  // Deferred, because the writer learns of a new state just before this component does.
-  catch_up(std::min(deadline_ns, loop_->now_ns() + kConfirmSettingsNs),
-           [this, respond] { post(loop_, respond); });
+  scope_.spawn(read_settings(deadline_ns), done);
 }
 
-void ClusterVerbs::set(const VerbRequest& request, Done done) {
+Async<Document> ClusterVerbs::read_settings(uint64_t deadline_ns) {
+  // Without a quorum, readers must not queue up in front of a recovery's changes.
+  if (topology_ && expelled_.empty() && control_->writer()->idle()) {
+    co_await catch_up(std::min(deadline_ns, scope_.now_ns() + kConfirmSettingsNs));
+    co_await scope_.sleep(0);  // the writer learns of a new state just before this component does
+  }
+  if (state() && expelled_.empty()) co_return Document{200, json::serialize(settings_of(*state()))};
+  co_return error_document(503, "starting",
+                           "this node has not loaded the cluster state, or is not a member", true);
+}
+
+Async<Document> ClusterVerbs::set(const VerbRequest& request) {
   const json::object fields = fields_of(request.body);
-  auto response = std::make_shared<Document>();
-  const auto edit = [fixed = why_members_are_fixed(shared_->consensus), fields,
-                     response, previews = is_preview(request)](ControlState* state) {
+  Document response;
+  const auto edit = [fixed = why_members_are_fixed(shared_->consensus), fields, &response,
+                     previews = is_preview(request)](ControlState* state) {
     const auto members = static_cast<uint32_t>(
         std::count_if(state->members.begin(), state->members.end(), [](const auto& each) {
           return each.second.belongs() && each.second.state != MemberPhase::draining;
@@ -338,30 +322,30 @@ void ClusterVerbs::set(const VerbRequest& request, Done done) {
     std::string refusal = change_settings(fields, members, &cluster);
     if (refusal.empty()) refusal = change_move_settings(fields, &settings);
     if (!refusal.empty()) {
-      *response = error_document(400, "bad_request", refusal, false);
+      response = error_document(400, "bad_request", refusal, false);
       return false;
     }
     if (!fixed.empty() && cluster.replication_factor != state->cluster.replication_factor) {
-      *response = unsafe(fixed);
+      response = unsafe(fixed);
       return false;
     }
     if (settings != state->settings && cluster.level < kMoveSettingsLevel) {
-      *response = level_unavailable(*state, kMoveSettingsLevel,
-                                    "snapshot_rate, concurrent_moves and split_size");
+      response = level_unavailable(*state, kMoveSettingsLevel,
+                                   "snapshot_rate, concurrent_moves and split_size");
       return false;
     }
     const bool differs = cluster != state->cluster || settings != state->settings;
     if (previews) {
-      *response = preview_document(differs);
+      response = preview_document(differs);
       return false;
     }
     state->cluster = cluster;
     state->settings = std::move(settings);
-    *response = {200, json::serialize(settings_of(*state))};
+    response = {200, json::serialize(settings_of(*state))};
     return differs;
   };
-  const auto changed = [response, done](KvCode) { done(*response); };
-  change(edit, request.deadline_ns, changed, done);
+  const Failure failure = co_await change(edit, request.deadline_ns);
+  co_return failure.value_or(response);
 }
 
 }  // namespace grey::kv

@@ -70,23 +70,21 @@ std::string why_not_drain(const ControlState& state, const Observations& seen,
 
 }  // namespace
 
-void ClusterVerbs::add(const VerbRequest& request, Done done) {
+Async<Document> ClusterVerbs::add(const VerbRequest& request) {
   const json::object fields = fields_of(request.body);
   const std::string address = text_at(fields, "address");
   if (!is_address(address)) {
-    return done(error_document(400, "bad_request",
-                               "\"address\" must be the raft address of the new node, as in "
-                               "{\"address\": \"node-4.grey.internal:9080\"}",
-                               false));
+    co_return error_document(400, "bad_request",
+                             "\"address\" must be the raft address of the new node, as in "
+                             "{\"address\": \"node-4.grey.internal:9080\"}",
+                             false);
   }
   if (const std::string replaced = text_at(fields, "replaces"); !replaced.empty()) {
-    return with_current_reports(done, [this, request, address, replaced, done] {
-      replace_member(request, address, replaced, done);
-    });
+    co_return co_await replace_member(request, address, replaced);
   }
   if (flag_at(fields, "plan")) {
-    return done(error_document(400, "bad_request",
-                               "\"plan\" requires \"replaces\"; nothing was changed", false));
+    co_return error_document(400, "bad_request",
+                             "\"plan\" requires \"replaces\"; nothing was changed", false);
   }
   const auto invite = [this, address, now_ms = shared_->host->clock()->wall_ms()](
                           ControlState* state, std::string* refusal) {
@@ -116,13 +114,15 @@ void ClusterVerbs::add(const VerbRequest& request, Done done) {
     }
     return begin_job(state, JobKind::add, address, now_ms).id;
   };
-  begin(address, invite, request, std::move(done));
+  co_return co_await begin(address, invite, request);
 }
 
 // The new node may have name and address of the one that it replaces, so whether all is done
 // already shows in who is there.
-void ClusterVerbs::replace_member(const VerbRequest& request, const std::string& address,
-                                  const std::string& replaced, Done done) {
+Async<Document> ClusterVerbs::replace_member(const VerbRequest& request, const std::string& address,
+                                             const std::string& replaced) {
+  const Failure failure = co_await refresh_reports();
+  if (failure) co_return *failure;
   const Member* old = state()->member_named(replaced);
   const Job* latest = latest_job(*state(), JobKind::replace, address);
   const Member* successor = latest ? state()->member(latest->member) : nullptr;
@@ -132,14 +132,14 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
   const bool same_request = !predecessor || predecessor->node_id == replaced;
   const bool is_done = latest && latest->state == JobState::done && same_request && successor &&
                        successor->belongs() && (!old || (old == successor && heard));
-  if (is_done) return done(describe_repeat(request, *latest));
+  if (is_done) co_return describe_repeat(request, *latest);
   const bool runs = latest && latest->state == JobState::running;
   if (!old && !runs) {
-    return done(error_document(404, "not_found", "no such member: " + replaced, false));
+    co_return error_document(404, "not_found", "no such member: " + replaced, false);
   }
   if (heard && old->raft_address == address && !runs) {
-    return done(unsafe(replaced + " is still running at " + address +
-                       "; specify the address of the replacement node"));
+    co_return unsafe(replaced + " is still running at " + address +
+                     "; specify the address of the replacement node");
   }
   const Observations& seen = scheduler_->latest()->seen;
   const uint32_t number = old ? old->number : 0;
@@ -147,11 +147,11 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
   std::string why = dead ? why_members_are_fixed(shared_->consensus) : "";
   if (dead && why.empty()) why = why_not_give_up(*state(), seen, number);
   if (flag_at(fields_of(request.body), "plan")) {
-    return done(plan_of(why, groups_on(*state(), seen, number), dead, number));
+    co_return plan_of(why, groups_on(*state(), seen, number), dead, number);
   }
   const std::string outage = check_quorums(*state(), seen).refusal();
-  if (!outage.empty() && !runs) return done(unsafe(outage));
-  if (!why.empty() && !runs) return done(unsafe(why));
+  if (!outage.empty() && !runs) co_return unsafe(outage);
+  if (!why.empty() && !runs) co_return unsafe(why);
   const auto invite = [address, runs, number, now_ms = shared_->host->clock()->wall_ms()](
                           ControlState* state, std::string* refusal) {
     const Job* newest = latest_job(*state, JobKind::replace, address);
@@ -166,25 +166,20 @@ void ClusterVerbs::replace_member(const VerbRequest& request, const std::string&
     job.replaces = number;
     return job.id;
   };
-  begin(address, invite, request, std::move(done));
+  co_return co_await begin(address, invite, request);
 }
 
 // What is known may be seconds old, and a node may have come or gone since.
-void ClusterVerbs::with_current_reports(Done failed, std::function<void()> proceed) {
-  scheduler_->look_anew([this, failed = std::move(failed), proceed = std::move(proceed)] {
-    if (!timer_) return failed(nobody_leads("this node is shutting down"));
-    if (!scheduler_->latest()) {
-      return failed(nobody_leads("the leader of the control group has just changed"));
-    }
-    proceed();
-  });
+Async<ClusterVerbs::Failure> ClusterVerbs::refresh_reports() {
+  co_await scheduler_->look_anew();
+  if (scope_.stopping()) co_return shutting_down();
+  if (scheduler_->latest()) co_return std::nullopt;
+  co_return nobody_leads("the leader of the control group has just changed");
 }
 
-void ClusterVerbs::remove(const VerbRequest& request, Done done) {
-  with_current_reports(done, [this, request, done] { remove_as_seen(request, done); });
-}
-
-void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
+Async<Document> ClusterVerbs::remove(const VerbRequest& request) {
+  const Failure failure = co_await refresh_reports();
+  if (failure) co_return *failure;
   const json::object fields = fields_of(request.body);
   const std::string id = text_at(fields, "member");
   const bool force = flag_at(fields, "force");
@@ -194,9 +189,9 @@ void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
     // It may be gone by an earlier try of the same request, or in the other way.
     for (const JobKind how : {kind, JobKind::remove, JobKind::give_up}) {
       const Job* job = latest_job(*state(), how, id);
-      if (job && !flag_at(fields, "plan")) return done(describe_repeat(request, *job));
+      if (job && !flag_at(fields, "plan")) co_return describe_repeat(request, *job);
     }
-    return done(error_document(404, "not_found", "no such member: " + id, false));
+    co_return error_document(404, "not_found", "no such member: " + id, false);
   }
   const ScheduleView* latest = scheduler_->latest();
   const uint32_t number = member->number;
@@ -207,8 +202,8 @@ void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
                 : why_not_drain(*state(), latest->seen, *member);
   }
   const uint64_t replicas = groups_on(*state(), latest->seen, number);
-  if (flag_at(fields, "plan")) return done(plan_of(why, replicas, force, number));
-  if (!why.empty() && !is_running(*state(), kind, id)) return done(unsafe(why));
+  if (flag_at(fields, "plan")) co_return plan_of(why, replicas, force, number);
+  if (!why.empty() && !is_running(*state(), kind, id)) co_return unsafe(why);
   const auto leave = [=, seen = latest->seen, now_ms = shared_->host->clock()->wall_ms()](
                          ControlState* state, std::string* refusal) {
     if (const Job* job = running_job(state, kind, id)) return job->id;
@@ -224,7 +219,7 @@ void ClusterVerbs::remove_as_seen(const VerbRequest& request, Done done) {
     leaving.enter(MemberPhase::draining, now_ms);
     return job.id;
   };
-  begin(id, leave, request, std::move(done));
+  co_return co_await begin(id, leave, request);
 }
 
 // The members refuse a node as soon as it is removed, so it may never receive the entry that ends

@@ -34,7 +34,7 @@ struct ClusterView {
   std::vector<std::string> notices;  // settings that differ
   std::map<uint32_t, MemberView> members;
   std::map<uint32_t, NodeReport> reports;  // of those that answered
-  std::map<uint32_t, NodeUsage> usage;     // by node; only after UsageSurvey::add_usage()
+  std::map<uint32_t, NodeUsage> usage;     // by node; only after Gatherer::gather_with_usage()
 
   std::string node_id;                               // of this node
   ProblemCode waiting_code = ProblemCode::starting;  // classifies `waiting_for`

@@ -1,7 +1,12 @@
 #include "cluster/departure.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
+
+#include "cluster/awaited_calls.h"
+#include "grey/glue/wire.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -61,127 +66,137 @@ std::string voter_to_wait_for(const ClusterView& view) {
   return "";
 }
 
+// The members whose release understands the notice, even before the cluster has its level.
+std::vector<uint32_t> notice_recipients(const ClusterView& view) {
+  if (!view.topology) return {};
+  const bool has_level = view.topology->control->cluster.level >= kDepartureNoticeLevel;
+  std::vector<uint32_t> recipients;
+  for (const Member* member : view.topology->members) {
+    if (member->number == view.topology->own_number) continue;
+    const auto report = view.reports.find(member->number);
+    if (has_level ||
+        (report != view.reports.end() && report->second.highest_level >= kDepartureNoticeLevel)) {
+      recipients.push_back(member->number);
+    }
+  }
+  return recipients;
+}
+
 }  // namespace
 
-Departure::Departure(RouterShared* shared, Gatherer* gatherer, DepartureNotices* notices,
-                     OnEveryLoop on_every_loop)
-    : shared_(shared),
-      loop_(shared->host->loop(0)),
-      gatherer_(gatherer),
-      notices_(notices),
-      on_every_loop_(std::move(on_every_loop)),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
-
-void Departure::begin(Completion* done) {
-  done_ = done;
-  limit_ns_ = loop_->now_ns() + kCatchUpLimitNs;
-  wait_for_voters();
+Async<> Departure::depart(Completion* done) {
+  const Gatherer::View view = co_await wait_for_voters();
+  if (scope_.stopping()) co_return;
+  shared_->draining = true;
+  co_await wait_for_clients();
+  co_await hand_over();
+  const uint64_t deadline_ns = scope_.now_ns() + kOthersLimitNs;
+  const std::vector<uint32_t> recipients = notice_recipients(*view);
+  const bool confirmed = co_await notify(recipients, deadline_ns);
+  const bool told_all = view->topology && recipients.size() + 1 == view->topology->members.size();
+  if (confirmed && !told_all) co_await wait_for_calm(deadline_ns);  // for an older release
+  if (!scope_.stopping()) done->complete(ok_status());
 }
 
-void Departure::wait_for_voters() {
-  gatherer_->gather([this](const ClusterView& view) {
-    if (stage_ != Stage::catching_up) return;
-    const std::string late = voter_to_wait_for(view);
-    if (!late.empty() && loop_->now_ns() < limit_ns_) {
-      if (std::exchange(told_, late) != late) {
-        log_line(shared_->host, LogLevel::info, "delaying shutdown by up to 30 s: while ", late,
-                 " is catching up, some shards need this node to accept writes");
-      }
-      return timer_->arm(loop_->now_ns() + kCatchUpLookNs);
+Async<Gatherer::View> Departure::wait_for_voters() {
+  const uint64_t deadline_ns = scope_.now_ns() + kCatchUpLimitNs;
+  std::string logged;
+  while (!scope_.stopping()) {
+    const Gatherer::View view = co_await gatherer_->gather();
+    const std::string late = voter_to_wait_for(*view);
+    if (late.empty() || scope_.stopping() || scope_.now_ns() >= deadline_ns) co_return view;
+    if (std::exchange(logged, late) != late) {
+      log_line(shared_->host, LogLevel::info, "delaying shutdown by up to 30 s: while ", late,
+               " is catching up, some shards need this node to accept writes");
     }
-    notices_->choose_recipients(view);
-    stage_ = Stage::clients;
-    shared_->draining = true;
-    limit_ns_ = loop_->now_ns() + kClientsLimitNs;
-    wait_for_clients();
-  });
+    co_await scope_.sleep(kCatchUpLookNs);
+  }
+  co_return nullptr;
 }
 
-void Departure::stop(Stopped stopped) {
-  stage_ = Stage::over;
-  timer_ = {};
-  stopped();
-}
-
-void Departure::again() {
-  timer_->arm(loop_->now_ns() + kAgainNs);
-}
-
-void Departure::run() noexcept {
-  if (stage_ == Stage::leaderships) return end_hand_over();
-  if (stage_ == Stage::catching_up) wait_for_voters();
-  if (stage_ == Stage::clients) wait_for_clients();
-  if (stage_ == Stage::notices) return notify_others();
-  if (stage_ == Stage::others) wait_for_others();
-}
-
-void Departure::wait_for_clients() {
-  auto live = std::make_shared<std::atomic<uint64_t>>(0);
-  on_every_loop_([live](Router* router) { *live += router->live(); },
-                 [this, live] {
-                   if (stage_ != Stage::clients) return;
-                   if (*live == 0 || loop_->now_ns() >= limit_ns_) return hand_over();
-                   again();
-                 });
-}
-
-void Departure::hand_over() {
-  stage_ = Stage::leaderships;
-  timer_->arm(loop_->now_ns() + kHandOverLimitNs);
-  auto missing = std::make_shared<size_t>(shared_->routers.size());
-  for (auto& router : shared_->routers) {
-    post(router->own_loop(), [this, one = router.get(), missing] {
-      one->hand_over_leaders(completion([this, missing](Status) {
-        post(loop_, [this, missing] {
-          if (--*missing == 0 && stage_ == Stage::leaderships) end_hand_over();
-        });
-      }));
-    });
+Async<> Departure::wait_for_clients() {
+  const uint64_t deadline_ns = scope_.now_ns() + kClientsLimitNs;
+  const auto count_live = [](Router* router) { return router->live(); };
+  while (!scope_.stopping()) {
+    const uint64_t live = co_await sum_over_routers(count_live);
+    if (live == 0 || scope_.now_ns() >= deadline_ns) break;
+    co_await scope_.sleep(kAgainNs);
   }
 }
 
-void Departure::end_hand_over() {
-  timer_->cancel();
-  stage_ = Stage::notices;
-  limit_ns_ = loop_->now_ns() + kOthersLimitNs;
-  notify_others();
+Async<> Departure::hand_over() {
+  const uint64_t deadline_ns = scope_.now_ns() + kHandOverLimitNs;
+  std::vector<Async<Status>> handovers;
+  for (const auto& router : shared_->routers) {
+    const auto start = [one = router.get()](Completion* done) { one->hand_over_leaders(done); };
+    handovers.push_back(await_handover(&scope_, router->own_loop(), start, deadline_ns));
+  }
+  co_await when_all(std::move(handovers));
 }
 
 // The handover alone does not stop their requests: a node without a replica of a shard does not
 // hear of its new leader, and a leadership can return here at any time.
-void Departure::notify_others() {
-  notices_->announce(limit_ns_, [this](bool all_confirmed) {
-    if (stage_ != Stage::notices) return;
-    if (loop_->now_ns() >= limit_ns_) return finish();
-    if (!all_confirmed) return again();
-    if (notices_->reaches_all_members()) return finish();
-    stage_ = Stage::others;  // for members of an older release
-    wait_for_others();
-  });
-}
-
-void Departure::wait_for_others() {
-  auto in_hand = std::make_shared<std::atomic<uint64_t>>(0);
-  on_every_loop_([in_hand](Router* router) { *in_hand += router->in_hand(); },
-                 [this, in_hand] {
-                   if (stage_ != Stage::others) return;
-                   gatherer_->gather([this, in_hand](const ClusterView& view) {
-                     if (stage_ == Stage::others) judge(*in_hand, view);
-                   });
-                 });
+Async<bool> Departure::notify(std::vector<uint32_t> recipients, uint64_t deadline_ns) {
+  while (!scope_.stopping()) {
+    std::vector<uint32_t> linked = recipients;
+    std::erase_if(linked, [this](uint32_t node) { return !shared_->routers[0]->linked_to(node); });
+    size_t confirmed = 0;
+    const auto accept = [&confirmed](uint32_t /*node*/, ByteView reply) {
+      WireReader reader(rpc_body(reply));
+      const auto awaited_writes = reader.number<uint64_t>();
+      if (reader.done() && awaited_writes == 0) ++confirmed;
+      return reader.done();
+    };
+    co_await shared_->rpc->ask_members(&scope_, linked, rpc_head(MessageType::departure_request),
+                                       deadline_ns, accept);
+    if (scope_.now_ns() >= deadline_ns) break;
+    if (confirmed == linked.size()) co_return true;
+    co_await scope_.sleep(kAgainNs);
+  }
+  co_return false;
 }
 
 // Calm twice: what a node sent before its first answer has come by the second one, and what it was
 // sent before the second question it has read.
-void Departure::judge(uint64_t in_hand, const ClusterView& view) {
-  const bool calm = in_hand == 0 && (!view.topology || !is_taken_for_leader(view));
-  if ((std::exchange(calm_, calm) && calm) || loop_->now_ns() >= limit_ns_) return finish();
-  again();
+Async<> Departure::wait_for_calm(uint64_t deadline_ns) {
+  const auto count_in_hand = [](Router* router) { return router->in_hand(); };
+  bool was_calm = false;
+  while (!scope_.stopping()) {
+    const uint64_t in_hand = co_await sum_over_routers(count_in_hand);
+    const Gatherer::View view = co_await gatherer_->gather();
+    const bool calm = in_hand == 0 && (!view->topology || !is_taken_for_leader(*view));
+    if ((was_calm && calm) || scope_.now_ns() >= deadline_ns) break;
+    was_calm = calm;
+    co_await scope_.sleep(kAgainNs);
+  }
 }
 
-void Departure::finish() {
-  stage_ = Stage::over;
-  done_->complete(ok_status());
+Async<uint64_t> Departure::sum_over_routers(std::function<uint64_t(Router*)> count) {
+  const auto of_loop = [&](uint32_t loop) { return count(shared_->routers[loop].get()); };
+  const auto counts = co_await ask_every_loop(scope_.loop(), shared_->host, of_loop);
+  co_return std::reduce(counts.begin(), counts.end());
+}
+
+void Departure::listen(PeerRpc* rpc) {
+  rpc->listen(MessageType::departure_request, std::bind_front(&Departure::on_notice, this));
+}
+
+bool Departure::on_notice(const PeerMessage& message) {
+  WireReader reader(message.bytes);
+  reader.raw(1);
+  if (reader.number<uint8_t>() != kMessageVersion) return false;
+  const PeerCaller caller{message.from, reader.number<uint64_t>()};
+  if (!reader.done() || !message.info) return false;
+  if (scope_.stopping()) return true;
+  const auto stop_forwarding = [caller, nonce = message.info->boot_nonce](Router* router) {
+    return router->stop_forwarding_to(caller.node, nonce);
+  };
+  scope_.spawn(sum_over_routers(stop_forwarding), [this, caller](uint64_t awaited_writes) {
+    std::string body;
+    WireWriter(&body).number(awaited_writes);
+    shared_->rpc->reply(caller, MessageType::departure_reply, body);
+  });
+  return true;
 }
 
 }  // namespace grey::kv

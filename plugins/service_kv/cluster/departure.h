@@ -3,14 +3,15 @@
 #define GREY_SERVICE_KV_DEPARTURE_H_
 
 #include <functional>
-#include <string>
+#include <vector>
 
-#include "cluster/departure_notices.h"
 #include "cluster/gatherer.h"
 #include "request/router.h"
 #include "runtime/component.h"
 
 namespace grey::kv {
+
+inline constexpr uint32_t kDepartureNoticeLevel = 4;  // the feature level
 
 // First it waits for a while if some group could not spare this node yet, since another of its
 // voters is still catching up, as in a rolling restart in which nobody looked. Then, in this order:
@@ -19,40 +20,30 @@ namespace grey::kv {
 // forwarded write leaves its outcome unknown, so the links must not close before.
 //
 // Everything on loop 0.
-class Departure final : public Component, private Task {
+class Departure final : public JobComponent {
  public:
-  Departure(RouterShared* shared, Gatherer* gatherer, DepartureNotices* notices,
-            OnEveryLoop on_every_loop);
+  Departure(RouterShared* shared, Gatherer* gatherer)
+      : JobComponent(shared->host->loop(0)), shared_(shared), gatherer_(gatherer) {}
 
   // Once. `done` completes in bounded time, whatever others do, unless stop() comes before.
-  void begin(Completion* done);
-  void stop(Stopped stopped) override;
+  void begin(Completion* done) { scope_.spawn(depart(done)); }
+  // Serves the notices of other nodes; see docs/formats/service-messages.md, messages 46 and 47.
+  void listen(PeerRpc* rpc) override;
 
  private:
-  enum class Stage { catching_up, clients, leaderships, notices, others, over };
-
-  void run() noexcept override;
-  void again();
-  void wait_for_voters();
-  void wait_for_clients();
-  void hand_over();
-  void end_hand_over();
-  void notify_others();
-  void wait_for_others();
-  void judge(uint64_t in_hand, const ClusterView& view);
-  void finish();
+  // Its steps return at once after a stop.
+  Async<> depart(Completion* done);
+  Async<Gatherer::View> wait_for_voters();
+  Async<> wait_for_clients();
+  Async<> hand_over();
+  // True if, before the deadline, every linked recipient awaits no write from this node.
+  Async<bool> notify(std::vector<uint32_t> recipients, uint64_t deadline_ns);
+  Async<> wait_for_calm(uint64_t deadline_ns);
+  Async<uint64_t> sum_over_routers(std::function<uint64_t(Router*)> count);
+  bool on_notice(const PeerMessage& message);
 
   RouterShared* shared_;
-  Loop* loop_;
   Gatherer* gatherer_;
-  DepartureNotices* notices_;
-  const OnEveryLoop on_every_loop_;
-  Ref<Timer> timer_;
-  Stage stage_ = Stage::catching_up;
-  uint64_t limit_ns_ = 0;  // of the stage
-  std::string told_;       // whom the log says that it waits for
-  bool calm_ = false;      // when the others were asked last
-  Completion* done_ = nullptr;
 };
 
 }  // namespace grey::kv

@@ -5,14 +5,16 @@
 #include "cluster/findings.h"
 #include "cluster/replica_problems.h"
 #include "cluster/settings_notices.h"
-#include "cluster/usage_survey.h"
+#include "cluster/usage_estimator.h"
 #include "grey/peer_directory.h"
 #include "grey/peers.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
 
 constexpr uint64_t kLimitNs = 600'000'000;
+constexpr uint64_t kUsageReplyNs = 300'000'000;
 
 class HealthVisitor final : public MemberVisitor {
  public:
@@ -25,15 +27,15 @@ class HealthVisitor final : public MemberVisitor {
 }  // namespace
 
 Gatherer::Gatherer(RouterShared* shared, ClusterSettings yaml, const Genesis* genesis,
-                   Membership* membership, UsageSurvey* usage)
-    : shared_(shared),
+                   Membership* membership, UsageEstimator* usage)
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       host_(shared->host),
       yaml_(std::move(yaml)),
       genesis_(genesis),
       membership_(membership),
       usage_(usage),
-      sizes_(shared->storage),
-      timer_(Ref<Timer>::adopt(host_->loop(0)->make_timer(this))) {
+      sizes_(shared->storage) {
   host_->peers()->add_observer(host_->loop(0), this);
 }
 
@@ -50,43 +52,47 @@ bool Gatherer::rules_unconfirmed() const {
   return own && own->state != MemberPhase::joining && unconfirmed_ && unconfirmed_();
 }
 
-void Gatherer::gather(Gathered done) {
-  waiting_.push_back(std::move(done));
-  if (running_) return;
-  running_ = true;
-  begin();
+// A second round of requests, because only a node's report shows whether it understands them.
+Async<Gatherer::View> Gatherer::gather_with_usage() {
+  const View gathered = co_await gather();
+  if (!gathered->topology) co_return gathered;
+  const auto view = std::make_shared<ClusterView>(*gathered);
+  std::vector<uint32_t> nodes;
+  for (const auto& [node, report] : view->reports) {
+    if (report.highest_level >= kUsageLevel) nodes.push_back(node);
+  }
+  const auto accept = [&view](uint32_t node, ByteView reply) {
+    NodeUsage usage;
+    if (!decode_usage(rpc_body(reply), &usage)) return false;
+    view->usage[node] = std::move(usage);
+    return true;
+  };
+  const auto request = rpc_head(MessageType::report_request) + static_cast<char>(kUsageRequestTail);
+  co_await shared_->rpc->ask_members(&scope_, nodes, request, scope_.now_ns() + kUsageReplyNs,
+                                     accept);
+  co_return view;
 }
 
-void Gatherer::gather_anew(Gathered done) {
-  if (!running_) return gather(std::move(done));
-  next_.push_back(std::move(done));
+Async<Gatherer::View> Gatherer::gather_locally() {
+  const bool is_stuck = local_rounds_.running() && scope_.now_ns() > local_deadline_ns_;
+  if (!is_stuck) co_return co_await local_rounds_.current();
+  const auto view = std::make_shared<ClusterView>(empty_view());
+  view->waiting_for = "an event loop of this node does not respond";
+  co_return view;
 }
 
-void Gatherer::gather_with_usage(Gathered done) {
-  gather(
-      [this, done = std::move(done)](const ClusterView& view) { usage_->add_usage(view, done); });
-}
-
-void Gatherer::gather_locally(Gathered done) {
+Async<ClusterView> Gatherer::ask_self() {
+  local_deadline_ns_ = scope_.now_ns() + kLimitNs;
   // Taken first, so that the report is about the same topology.
   ClusterView view = empty_view();
-  view.as_of_ms = host_->clock()->wall_ms();
-  const uint64_t now_ns = host_->loop(0)->now_ns();
-  if (!waiting_locally_.empty() && now_ns > local_deadline_ns_) {
-    view.waiting_for = "an event loop of this node does not respond";
-    return done(view);
-  }
-  waiting_locally_.push_back(std::move(done));
-  if (waiting_locally_.size() > 1) return;
-  local_deadline_ns_ = now_ns + kLimitNs;
-  collect([this, view = std::move(view)](NodeReport report) mutable {
-    view.reports.emplace(report.number, std::move(report));
-    for (const Gathered& waiter : std::exchange(waiting_locally_, {})) waiter(view);
-  });
+  NodeReport report = co_await collect();
+  view.reports.emplace(report.number, std::move(report));
+  co_return view;
 }
 
 ClusterView Gatherer::empty_view() const {
   ClusterView view;
+  view.as_of_ms = host_->clock()->wall_ms();
   // Of a cluster to which this node does not belong it would only tell what it cannot see.
   if (expelled_.empty()) view.topology = topology_;
   view.shards = topology_ ? topology_->shards() : yaml_.shards;
@@ -112,76 +118,62 @@ ClusterView Gatherer::empty_view() const {
   return view;
 }
 
-void Gatherer::begin() {
-  const uint64_t deadline_ns = host_->loop(0)->now_ns() + kLimitNs;
-  view_ = empty_view();
-  missing_ = 1;
-  if (view_.topology) {
-    view_.notices = settings_notices(host_->config(), *topology_->control);
+Async<ClusterView> Gatherer::ask_all() {
+  const uint64_t deadline_ns = scope_.now_ns() + kLimitNs;
+  ClusterView view = empty_view();
+  std::vector<uint32_t> others;
+  if (view.topology) {
+    view.notices = settings_notices(host_->config(), *topology_->control);
     for (const Member* member : topology_->members) {
-      if (member->number != topology_->own_number) ask(member->number, deadline_ns);
+      if (member->number != topology_->own_number) others.push_back(member->number);
     }
   }
-  timer_->arm(deadline_ns);
-  collect([this, round = ++round_](NodeReport report) {
-    if (running_ && round == round_) arrived(std::move(report));
-  });
-}
-
-void Gatherer::ask(uint32_t node, uint64_t deadline_ns) {
-  const auto replied = [this, node](ByteView reply) {
+  const auto accept = [&view](uint32_t node, ByteView reply) {
     NodeReport report;
-    const auto order = [](const GroupReport& a, const GroupReport& b) { return a.group < b.group; };
-    const bool valid = decode_report(view_of(text_of(reply).substr(kRpcHeadBytes)), &report) &&
+    const bool valid = decode_report(rpc_body(reply), &report) &&
                        (report.number == node || report.number == 0) &&
-                       std::is_sorted(report.groups.begin(), report.groups.end(), order);
+                       std::ranges::is_sorted(report.groups, {}, &GroupReport::group);
     // A node that is still starting reports no number, and counts as not responding.
-    if (valid) report.number == 0 ? one_less() : arrived(std::move(report));
+    if (valid && report.number != 0) view.reports.emplace(node, std::move(report));
     return valid;
   };
-  PeerRpc::Call call =
-      shared_->rpc->call({node, MessageType::report_reply, deadline_ns,
-                          [](uint64_t id) { return rpc_head(MessageType::report_request, id); },
-                          replied, [this](RpcFailure) { one_less(); }});
-  if (!call) return;
-  calls_.push_back(std::move(call));
-  ++missing_;
+  Async<> replies = shared_->rpc->ask_members(
+      &scope_, others, rpc_head(MessageType::report_request), deadline_ns, accept);
+  std::optional<NodeReport> own = co_await scope_.with_deadline(collect(), deadline_ns);
+  if (own) view.reports.emplace(own->number, std::move(*own));
+  co_await replies;
+
+  view.as_of_ms = host_->clock()->wall_ms();
+  fill_members(&view);
+  view.problems = find_problems(view);
+  if (view.topology && add_quotas_) add_quotas_(&view.problems);
+  history_.stamp(&view.problems, view.as_of_ms);
+  co_return view;
 }
 
 // This node's own report, from all loops.
-void Gatherer::collect(Collected done) {
-  struct Gathering {
-    NodeReport report;
-    uint32_t missing;
-    Collected done;
-  };
-  auto gathering = std::make_shared<Gathering>();
+Async<NodeReport> Gatherer::collect() {
   Identity identity{};
   identity.struct_size = sizeof(identity);
   host_->identity(&identity);
-  gathering->report.number = topology_ ? topology_->own_number : 0;
-  gathering->report.version = identity.version;
-  gathering->report.notices = notices_of(host_);
-  fill_facts(&gathering->report);
-  gathering->missing = host_->loop_count();
-  gathering->done = std::move(done);
-  for (uint32_t i = 0; i < host_->loop_count(); ++i) {
-    Router* router = shared_->routers[i].get();
-    post(host_->loop(i), [this, router, gathering] {
-      std::vector<GroupReport> groups;
-      router->collect(&groups);
-      for (GroupReport& group : groups) add_problem_ids(router->replica(group.group), &group);
-      post(host_->loop(0), [this, gathering, groups = std::move(groups)]() mutable {
-        std::vector<GroupReport>& all = gathering->report.groups;
-        std::move(groups.begin(), groups.end(), std::back_inserter(all));
-        if (--gathering->missing != 0) return;
-        std::sort(all.begin(), all.end(),
-                  [](const GroupReport& a, const GroupReport& b) { return a.group < b.group; });
-        sizes_.fill(&all, host_->loop(0)->now_ns());
-        gathering->done(std::move(gathering->report));
-      });
-    });
-  }
+  NodeReport report;
+  report.number = topology_ ? topology_->own_number : 0;
+  report.version = identity.version;
+  report.notices = notices_of(host_);
+  if (scope_.stopping()) co_return report;
+  fill_facts(&report);
+  const auto groups_of = [this](uint32_t loop) {
+    Router* router = shared_->routers[loop].get();
+    std::vector<GroupReport> groups;
+    router->collect(&groups);
+    for (GroupReport& group : groups) add_problem_ids(router->replica(group.group), &group);
+    return groups;
+  };
+  auto by_loop = co_await ask_every_loop(scope_.loop(), host_, groups_of);
+  for (auto& groups : by_loop) std::ranges::move(groups, std::back_inserter(report.groups));
+  std::ranges::sort(report.groups, {}, &GroupReport::group);
+  sizes_.fill(&report.groups, scope_.now_ns());
+  co_return report;
 }
 
 void Gatherer::fill_facts(NodeReport* report) {
@@ -227,75 +219,42 @@ void Gatherer::fill_facts(NodeReport* report) {
 }
 
 void Gatherer::listen(PeerRpc* rpc) {
-  rpc->listen(MessageType::report_request,
-              [this](const PeerMessage& message) { return on_request(message); });
+  rpc->serve(MessageType::report_request, std::bind_front(&Gatherer::on_request, this));
 }
 
-bool Gatherer::on_request(const PeerMessage& message) {
-  WireReader reader(message.bytes);
-  reader.raw(1);
-  if (reader.number<uint8_t>() != kMessageVersion) return false;
-  const auto id = reader.number<uint64_t>();
-  const bool wants_usage = reader.remaining() != 0;
-  if (wants_usage && reader.number<uint8_t>() != kUsageRequestTail) return false;
-  if (!reader.done()) return false;
-  if (stopped_) return true;
+bool Gatherer::on_request(PeerCaller caller, ByteView body) {
+  const bool wants_usage = body.size == 1 && body.data[0] == kUsageRequestTail;
   if (wants_usage) {
-    usage_->serve(message.from, id);
+    scope_.spawn(usage_->estimate(), [this, caller](const NodeUsage& usage) {
+      shared_->rpc->reply(caller, MessageType::report_reply, encode_usage(usage));
+    });
     return true;
   }
-  collect([this, from = message.from, id](const NodeReport& report) {
-    std::vector<uint8_t> body;
-    encode_report(report, &body);
-    shared_->rpc->send(from,
-                       rpc_head(MessageType::report_reply, id).append(body.begin(), body.end()));
+  if (body.size != 0) return false;
+  scope_.spawn(collect(), [this, caller](const NodeReport& report) {
+    std::vector<uint8_t> bytes;
+    encode_report(report, &bytes);
+    shared_->rpc->reply(caller, MessageType::report_reply, {bytes.begin(), bytes.end()});
   });
   return true;
 }
 
-void Gatherer::arrived(NodeReport report) {
-  const uint32_t number = report.number;
-  view_.reports.emplace(number, std::move(report));
-  one_less();
-}
-
-void Gatherer::one_less() {
-  if (--missing_ == 0) finish();
-}
-
-void Gatherer::finish() {
-  if (!running_) return;
-  timer_->cancel();
-  calls_.clear();
-  running_ = false;
-  view_.as_of_ms = host_->clock()->wall_ms();
-  fill_members();
-  view_.problems = find_problems(view_);
-  if (view_.topology && add_quotas_) add_quotas_(&view_.problems);
-  history_.stamp(&view_.problems, view_.as_of_ms);
-  std::vector<Gathered> waiting;
-  waiting.swap(waiting_);
-  for (const Gathered& done : waiting) done(view_);
-  // Where it has been stopped nobody is asked any more.
-  for (Gathered& done : std::exchange(next_, {})) stopped_ ? done(view_) : gather(std::move(done));
-}
-
-void Gatherer::fill_members() {
-  if (!view_.topology) return;
+void Gatherer::fill_members(ClusterView* view) {
+  if (!view->topology) return;
   HealthVisitor health;
   if (membership_) membership_->visit(&health);
   Identity own{};
   own.struct_size = sizeof(own);
   host_->identity(&own);
   for (const Member* member : topology_->members) {
-    MemberView& out = view_.members[member->number];
+    MemberView& out = view->members[member->number];
     const bool self = member->number == topology_->own_number;
     out.linked = self || shared_->routers[0]->linked_to(member->number);
     if (const auto found = health.health.find(member->node_id); found != health.health.end()) {
       out.health = found->second;
     }
-    if (!view_.reports.contains(member->number)) {
-      out.down_since_ms = history_.down_since_ms(member->number, view_.as_of_ms);
+    if (!view->reports.contains(member->number)) {
+      out.down_since_ms = history_.down_since_ms(member->number, view->as_of_ms);
     }
     out.api_address = member->api_address;
     PeerInfo info{};
@@ -312,11 +271,8 @@ void Gatherer::fill_members() {
 }
 
 void Gatherer::stop(Stopped stopped) {
-  stopped_ = true;
   host_->peers()->remove_observer(host_->loop(0), this);
-  finish();
-  timer_ = {};
-  stopped();
+  scope_.close(std::move(stopped));
 }
 
 }  // namespace grey::kv

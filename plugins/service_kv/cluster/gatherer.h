@@ -10,21 +10,22 @@
 #include "cluster/genesis.h"
 #include "cluster/group_sizes.h"
 #include "cluster/problem_history.h"
+#include "cluster/shared_rounds.h"
 #include "request/router.h"
 #include "runtime/component.h"
 #include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 
-class UsageSurvey;
+class UsageEstimator;
 
 // Everything on loop 0.
-class Gatherer final : public Component, private PeerObserver, private Task {
+class Gatherer final : public JobComponent, private PeerObserver {
  public:
-  using Gathered = std::function<void(const ClusterView&)>;
+  using View = std::shared_ptr<const ClusterView>;
 
   Gatherer(RouterShared* shared, ClusterSettings yaml, const Genesis* genesis,
-           Membership* membership, UsageSurvey* usage);
+           Membership* membership, UsageEstimator* usage);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override {
     topology_ = topology;
@@ -39,14 +40,17 @@ class Gatherer final : public Component, private PeerObserver, private Task {
   // This node serves nothing any more, for this reason.
   void set_expelled(const std::string& why) override { expelled_ = why; }
 
-  // Calls back once, within 600 ms. Those who ask while answers are gathered share them.
-  void gather(Gathered done);
+  // Returns within 600 ms. Those who ask while answers are gathered share them.
+  Async<View> gather() { return rounds_.current(); }
   // Likewise, with answers to questions that were asked after this call.
-  void gather_anew(Gathered done);
+  Async<View> gather_anew() { return rounds_.next(); }
+  void gather_anew(std::function<void(const ClusterView&)> done) {
+    scope_.spawn(gather_anew(), [done = std::move(done)](const View& view) { done(*view); });
+  }
   // Like gather(), with key counts and sizes, which take up to 300 ms more.
-  void gather_with_usage(Gathered done);
-  // Calls back once, with this node's report only and without `members`. Asks no other node.
-  void gather_locally(Gathered done);
+  Async<View> gather_with_usage();
+  // With this node's report only and without `members`. Asks no other node.
+  Async<View> gather_locally();
 
   void listen(PeerRpc* rpc) override;
 
@@ -54,21 +58,16 @@ class Gatherer final : public Component, private PeerObserver, private Task {
   void stop(Stopped stopped) override;
 
  private:
-  using Collected = std::function<void(NodeReport)>;
-  void run() noexcept override { finish(); }
   void on_peer_up(const PeerInfo* info) noexcept override { history_.link_restored(info->number); }
   void on_peer_down(uint32_t number, PeerDown reason) noexcept override;
   void on_self(uint32_t /*number*/) noexcept override {}
   bool rules_unconfirmed() const;
   ClusterView empty_view() const;
-  void begin();
-  void collect(Collected done);
-  void ask(uint32_t node, uint64_t deadline_ns);
-  bool on_request(const PeerMessage& message);
-  void arrived(NodeReport report);
-  void one_less();
-  void finish();
-  void fill_members();
+  Async<ClusterView> ask_all();
+  Async<ClusterView> ask_self();
+  Async<NodeReport> collect();
+  bool on_request(PeerCaller caller, ByteView body);
+  void fill_members(ClusterView* view);
   void fill_facts(NodeReport* report);
 
   RouterShared* shared_;
@@ -76,25 +75,17 @@ class Gatherer final : public Component, private PeerObserver, private Task {
   const ClusterSettings yaml_;
   const Genesis* genesis_;
   Membership* membership_;  // may be null
-  UsageSurvey* usage_;
+  UsageEstimator* usage_;
   std::shared_ptr<const Topology> topology_;
   bool draining_ = false;
   std::string expelled_;
-  std::vector<Gathered> waiting_;
-  std::vector<Gathered> next_;  // who waits for the next round
-  std::vector<Gathered> waiting_locally_;
+  SharedRounds<ClusterView> rounds_{&scope_, [this] { return ask_all(); }};
+  SharedRounds<ClusterView> local_rounds_{&scope_, [this] { return ask_self(); }};
   uint64_t local_deadline_ns_ = 0;
-  bool running_ = false;
-  bool stopped_ = false;
-  uint64_t round_ = 0;
-  std::vector<PeerRpc::Call> calls_;  // of this round
   GroupSizes sizes_;
-  uint32_t missing_ = 0;
-  ClusterView view_;
   ProblemHistory history_;
   std::function<bool()> unconfirmed_;
   std::function<void(std::vector<Problem>*)> add_quotas_;
-  Ref<Timer> timer_;
 };
 
 }  // namespace grey::kv

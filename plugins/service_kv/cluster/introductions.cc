@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "cluster/awaited_calls.h"
 #include "cluster/genesis_message.h"
 #include "runtime/peer_rpc.h"
 
@@ -13,32 +14,29 @@ constexpr uint64_t kWithoutLeaderNs = 1'000'000'000;
 }  // namespace
 
 Introductions::Introductions(Host* host, Control* control, std::vector<std::string> bootstrap_peers)
-    : host_(host),
+    : JobComponent(host->loop(0)),
+      host_(host),
       control_(control),
-      loop_(host->loop(0)),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))),
       known_(host),
       unknown_(host, std::move(bootstrap_peers)) {}
 
 void Introductions::set_topology(const std::shared_ptr<const Topology>& topology) {
   const bool first = !std::exchange(topology_, topology);
-  if (!timer_) return;
+  if (scope_.stopping()) return;
   if (first) {
-    timer_->arm(loop_->now_ns() + kWithoutLeaderNs);
-    known_.recall(topology_->record.cluster_id,
-                  [this](const std::vector<ClusterMember>& members) { control_->meet(members); });
+    scope_.every(kWithoutLeaderNs, [this] { scope_.spawn(check_leader()); });
+    const auto meet = [this](const auto& members) { control_->meet(members); };
+    scope_.spawn(known_.maintain(&scope_, topology_->record.cluster_id, meet));
   }
   known_.remember(*topology_);
   unknown_.set_topology(topology_);
 }
 
-void Introductions::run() noexcept {
-  timer_->arm(loop_->now_ns() + kWithoutLeaderNs);
-  control_->ask_leader([this](const ControlLeader& leader) {
-    if (!timer_) return;
-    unknown_.set_leaderless(leader.node == 0);
-    if (leader.node == 0) ask();
-  });
+Async<> Introductions::check_leader() {
+  const ControlLeader leader = co_await control_leader(control_);
+  if (scope_.stopping()) co_return;
+  unknown_.set_leaderless(leader.node == 0);
+  if (leader.node == 0) ask();
 }
 
 void Introductions::ask() {
@@ -80,7 +78,7 @@ void Introductions::listen(PeerRpc* rpc) {
 bool Introductions::on_message(uint32_t from, const PeerInfo* info, ByteView payload) {
   GenesisMessage message;
   if (!decode_genesis_message(payload, &message)) return false;
-  if (!topology_ || !timer_ || !info) return true;
+  if (!topology_ || scope_.stopping() || !info) return true;
   if (uuid_of(info->cluster_id) != topology_->record.cluster_id) return true;
   if (message.type == MessageType::members_request) {
     answer(from);
@@ -98,11 +96,14 @@ bool Introductions::on_message(uint32_t from, const PeerInfo* info, ByteView pay
   return true;
 }
 
-void Introductions::stop(Stopped stopped) {
-  known_.stop();
+void Introductions::set_expelled(const std::string& /*why*/) {
   unknown_.stop();
-  timer_ = {};
-  stopped();
+  scope_.stop();
+}
+
+void Introductions::stop(Stopped stopped) {
+  unknown_.stop();
+  scope_.close(std::move(stopped));
 }
 
 }  // namespace grey::kv

@@ -16,7 +16,7 @@
 namespace grey::kv {
 
 // Everything on loop 0.
-class Introductions final : public Component, private Task {
+class Introductions final : public JobComponent {
  public:
   Introductions(Host* host, Control* control, std::vector<std::string> bootstrap_peers);
 
@@ -24,23 +24,19 @@ class Introductions final : public Component, private Task {
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   void listen(PeerRpc* rpc) override;
-  void set_expelled(const std::string& /*why*/) override {
-    stop([] {});
-  }
+  void set_expelled(const std::string& why) override;
   void stop(Stopped stopped) override;
 
  private:
   // `info`: of the sender. False: malformed.
   bool on_message(uint32_t from, const PeerInfo* info, ByteView payload);
-  void run() noexcept override;
+  Async<> check_leader();
   void ask();
   void answer(uint32_t to);
 
   Host* host_;
   Control* control_;
-  Loop* loop_;
   std::shared_ptr<const Topology> topology_;
-  Ref<Timer> timer_;
   KnownMembers known_;
   UnknownMembers unknown_;
 };

@@ -5,6 +5,7 @@
 #include "cluster/genesis_store.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/wire.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -32,25 +33,44 @@ Status KnownMembers::load(Files* files, Saved* out) {
                      : make_status(StatusCode::corruption);
 }
 
-void KnownMembers::recall(const Uuid& cluster_id, Recalled recalled) {
-  busy_ = submit(host_->workers(), [this, host = host_, alive = alive_, cluster_id, recalled] {
-    auto saved = std::make_shared<Saved>();
-    const bool good = load(host->files(), saved.get()).ok();
-    post(host->loop(0), [this, alive, good, saved, cluster_id, recalled] {
-      if (!*alive) return;
-      busy_ = false;
-      recalled_ = true;
-      if (good && saved->record.cluster_id == cluster_id) {
-        written_ = places_of(saved->record.members);
-        if (saved->revision > wanted_.revision) {
-          wanted_ = *saved;
-          recalled(saved->record.members);
-        }
-      }
-      save();
-    });
-  });
-  recalled_ = !busy_;  // too much else is to be done: the file will be written anew
+Status KnownMembers::save(Files* files, const Saved& saved) {
+  std::vector<uint8_t> bytes;
+  WireWriter writer(&bytes);
+  writer.number(kMembersVersion);
+  writer.number(saved.revision);
+  const std::vector<uint8_t> record = encode_genesis_record(saved.record);
+  writer.raw({record.data(), record.size()});
+  return save_small_file(files, kMembersPath, bytes);
+}
+
+// It reads first, or an older state might replace a newer one.
+Async<> KnownMembers::maintain(Scope* scope, Uuid cluster_id, Recalled recalled) {
+  Saved file;
+  bool loaded = false;  // otherwise the file will be written anew
+  const auto read = [&] { loaded = load(host_->files(), &file).ok(); };
+  co_await on_worker(scope->loop(), host_->workers(), read);
+  Places written;
+  if (loaded && file.record.cluster_id == cluster_id && !scope->stopping()) {
+    written = places_of(file.record.members);
+    if (file.revision > wanted_.revision) {
+      wanted_ = file;
+      recalled(file.record.members);
+    }
+  }
+  while (!scope->stopping()) {
+    file = wanted_;
+    const Places places = places_of(file.record.members);
+    bool saved = false;
+    if (file.revision != 0 && places != written) {
+      const auto write = [&] { saved = save(host_->files(), file).ok(); };
+      co_await on_worker(scope->loop(), host_->workers(), write);
+    }
+    if (saved) {
+      written = places;
+    } else {
+      co_await scope->wait(&changed_);  // also after a failure, such as a full disk
+    }
+  }
 }
 
 void KnownMembers::remember(const Topology& topology) {
@@ -59,28 +79,7 @@ void KnownMembers::remember(const Topology& topology) {
   if (!replica) return;
   wanted_ = {topology.control->revision,
              topology.record_for(topology.own_number, replica->replica_id)};
-  save();
-}
-
-void KnownMembers::save() {
-  Places places = places_of(wanted_.record.members);
-  if (busy_ || !recalled_ || wanted_.revision == 0 || places == written_) return;
-  busy_ = submit(host_->workers(), [this, host = host_, alive = alive_, saved = wanted_, places] {
-    std::vector<uint8_t> bytes;
-    WireWriter writer(&bytes);
-    writer.number(kMembersVersion);
-    writer.number(saved.revision);
-    const std::vector<uint8_t> record = encode_genesis_record(saved.record);
-    writer.raw({record.data(), record.size()});
-    const Status status = save_small_file(host->files(), kMembersPath, bytes);
-    post(host->loop(0), [this, alive, status, places] {
-      if (!*alive) return;
-      busy_ = false;
-      if (!status.ok()) return;  // a full disk, perhaps: the next change tries again
-      written_ = places;
-      save();
-    });
-  });
+  changed_.notify();
 }
 
 }  // namespace grey::kv

@@ -4,11 +4,11 @@
 #define GREY_SERVICE_KV_KNOWN_MEMBERS_H_
 
 #include <functional>
-#include <memory>
 #include <vector>
 
 #include "grey/host.h"
 #include "layout/topology.h"
+#include "runtime/scope.h"
 
 namespace grey::kv {
 
@@ -22,10 +22,10 @@ class KnownMembers final {
   explicit KnownMembers(Host* host) : host_(host) {}
 
   // Calls back with those that the file names, if it is good and of this cluster.
-  void recall(const Uuid& cluster_id, Recalled recalled);
+  // Then keeps the file current until the scope stops.
+  Async<> maintain(Scope* scope, Uuid cluster_id, Recalled recalled);
   // Writes the file anew if members have come, gone or moved since.
   void remember(const Topology& topology);
-  void stop() { *alive_ = false; }
 
  private:
   struct Saved {
@@ -33,14 +33,11 @@ class KnownMembers final {
     GenesisRecord record;
   };
   static Status load(Files* files, Saved* out);
-  void save();
+  static Status save(Files* files, const Saved& saved);
 
   Host* host_;
   Saved wanted_;
-  std::vector<std::pair<uint32_t, std::string>> written_;  // numbers and addresses
-  bool busy_ = false;
-  bool recalled_ = false;  // before that an older state might replace a newer one
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  Signal changed_;
 };
 
 }  // namespace grey::kv

@@ -14,16 +14,12 @@ constexpr uint64_t kPatienceNs = 2 * kKnockNs;
 }  // namespace
 
 MemberSearch::MemberSearch(Host* host, std::vector<std::string> places)
-    : host_(host),
-      loop_(host->loop(0)),
-      places_(std::move(places)),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
+    : JobComponent(host->loop(0)), host_(host), places_(std::move(places)) {}
 
 void MemberSearch::set_topology(const std::shared_ptr<const Topology>& topology) {
   topology_ = topology;
-  if (places_.empty() || !timer_) return;
-  if (!observing_) host_->peers()->add_observer(loop_, this);
-  observing_ = true;
+  if (places_.empty() || scope_.stopping()) return;
+  if (scope_.idle()) scope_.spawn(search());
   std::erase_if(absent_, [this](const auto& each) {
     const Member* member = topology_->control->member(each.first);
     return !member || !member->belongs();
@@ -32,9 +28,9 @@ void MemberSearch::set_topology(const std::shared_ptr<const Topology>& topology)
     // One that is joining is where somebody has just said that it is.
     const bool here = member->number == topology_->own_number ||
                       member->state == MemberPhase::joining || linked_.contains(member->number);
-    if (!here) absent_.try_emplace(member->number, Absent{loop_->now_ns(), false, 0});
+    if (!here) absent_.try_emplace(member->number, Absent{scope_.now_ns(), false, 0});
   }
-  if (!absent_.empty()) timer_->arm(loop_->now_ns() + kKnockNs);
+  if (!absent_.empty()) changed_.notify();
 }
 
 void MemberSearch::on_peer_up(const PeerInfo* info) noexcept {
@@ -53,19 +49,25 @@ void MemberSearch::on_peer_up(const PeerInfo* info) noexcept {
 void MemberSearch::on_peer_down(uint32_t number, PeerDown reason) noexcept {
   linked_.erase(number);
   const Member* member = topology_->control->member(number);
-  if (!timer_ || !member || !member->belongs()) return;
-  Absent& absent = absent_.try_emplace(number, Absent{loop_->now_ns(), false, 0}).first->second;
+  if (scope_.stopping() || !member || !member->belongs()) return;
+  Absent& absent = absent_.try_emplace(number, Absent{scope_.now_ns(), false, 0}).first->second;
   const bool other = reason == PeerDown::another || reason == PeerDown::rejected;
   if (absent.knocks % 2 == 0) absent.other_there = other;
-  timer_->arm(loop_->now_ns() + kKnockNs);
+  changed_.notify();
 }
 
-void MemberSearch::run() noexcept {
-  for (auto& [number, absent] : absent_) {
-    const Member* member = topology_->control->member(number);
-    if (member && loop_->now_ns() >= absent.since_ns + kPatienceNs) look_for(*member, &absent);
+Async<> MemberSearch::search() {
+  host_->peers()->add_observer(scope_.loop(), this);
+  while (true) {
+    const uint64_t knock_ns = absent_.empty() ? kNoDeadline : scope_.now_ns() + kKnockNs;
+    if (co_await scope_.wait(&changed_, knock_ns)) continue;
+    if (scope_.stopping()) break;
+    for (auto& [number, absent] : absent_) {
+      const Member* member = topology_->control->member(number);
+      if (member && scope_.now_ns() >= absent.since_ns + kPatienceNs) look_for(*member, &absent);
+    }
   }
-  if (!absent_.empty()) timer_->arm(loop_->now_ns() + kKnockNs);
+  host_->peers()->remove_observer(scope_.loop(), this);
 }
 
 // At its own address and elsewhere in turns.
@@ -98,13 +100,6 @@ std::vector<std::string> MemberSearch::places_for(const Member& member,
     if (!taken && place != own.raft_address) out.push_back(place);
   }
   return out;
-}
-
-void MemberSearch::stop(Stopped stopped) {
-  timer_ = {};
-  if (observing_) host_->peers()->remove_observer(loop_, this);
-  observing_ = false;
-  stopped();
 }
 
 }  // namespace grey::kv

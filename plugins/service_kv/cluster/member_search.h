@@ -19,16 +19,13 @@
 namespace grey::kv {
 
 // Everything on loop 0.
-class MemberSearch final : public Component, private PeerObserver, private Task {
+class MemberSearch final : public JobComponent, private PeerObserver {
  public:
   // `places`: cluster.bootstrap_peers.
   MemberSearch(Host* host, std::vector<std::string> places);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
-  void set_expelled(const std::string& /*why*/) override {
-    stop([] {});
-  }
-  void stop(Stopped stopped) override;
+  void set_expelled(const std::string& /*why*/) override { scope_.stop(); }
 
  private:
   struct Absent {
@@ -40,18 +37,16 @@ class MemberSearch final : public Component, private PeerObserver, private Task 
   void on_peer_up(const PeerInfo* info) noexcept override;
   void on_peer_down(uint32_t number, PeerDown reason) noexcept override;
   void on_self(uint32_t) noexcept override {}
-  void run() noexcept override;
+  Async<> search();
   void look_for(const Member& member, Absent* absent);
   std::vector<std::string> places_for(const Member& member, const Absent& absent) const;
 
   Host* host_;
-  Loop* loop_;
   const std::vector<std::string> places_;
   std::shared_ptr<const Topology> topology_;
   std::set<uint32_t> linked_;
   std::map<uint32_t, Absent> absent_;  // by number
-  Ref<Timer> timer_;
-  bool observing_ = false;
+  Signal changed_;                     // restarts the pause before the next knocks
 };
 
 }  // namespace grey::kv

@@ -4,8 +4,8 @@
 #define GREY_SERVICE_KV_RELAY_H_
 
 #include <functional>
-#include <list>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "cluster/documents.h"
@@ -22,36 +22,16 @@ struct VerbRequest {
   std::shared_ptr<const Presented> client = nullptr;  // its credentials; not relayed
 };
 
-// Everything on loop 0.
-class Relay {
- public:
-  using Done = std::function<void(Document)>;
-  // Does what another node passed on. One hop: whoever does not lead says so.
-  using Handler = std::function<void(VerbRequest, Done)>;
+// On loop 0. Returns the other node's answer, or 503 or 504 when there is none, or nothing if the
+// scope stops meanwhile.
+Async<std::optional<Document>> relay_verb(PeerRpc* rpc, Scope* scope, uint32_t node,
+                                          const VerbRequest& request);
+// The response to a relayed verb whose outcome is unknown.
+Document relay_interrupted(const std::string& why);
 
-  Relay(Loop* loop, PeerRpc* rpc, Handler handler);
-
-  // `done` once: with the other node's answer, or with 503 or 504 when there is none.
-  void pass(uint32_t node, const VerbRequest& request, Done done);
-  // Responds to every forwarded request with an unknown outcome.
-  void fail_all(const char* why);
-  void stop();
-
- private:
-  struct Passed {
-    PeerRpc::Call call;
-    Done done;
-  };
-
-  bool on_request(const PeerMessage& message);
-  void end(std::list<Passed>::iterator passed, Document document);
-
-  Loop* loop_;
-  PeerRpc* rpc_;
-  const Handler handler_;
-  std::list<Passed> passed_;
-  bool stopped_ = false;
-};
+// `handler` does what another node passed on. One hop: whoever does not lead says so.
+void serve_relayed_verbs(PeerRpc* rpc, Scope* scope,
+                         const std::function<Async<Document>(VerbRequest)>& handler);
 
 }  // namespace grey::kv
 

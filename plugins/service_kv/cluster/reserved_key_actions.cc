@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/awaited_calls.h"
 #include "cluster/verb_fields.h"
 #include "grey/common/base64.h"
 #include "grey/common/reserved_keys.h"
@@ -69,55 +70,50 @@ void count_hidden_keys(Router* router, const VerbRequest& request,
   find_stray_keys(router, {stray_deadline_ns(router, request.deadline_ns), true, true}, respond);
 }
 
-void check_reserved_prefix(Router* router, uint64_t deadline_ns,
-                           const std::function<void(std::optional<Document>)>& done) {
-  const auto decide = [done](const StrayKeys& found) {
-    if (found.code != KvCode::ok) return done(stray_failure(found.code, found.message));
-    if (found.revisions.empty() && found.next) {
-      return done(stray_failure(KvCode::no_quorum, "too many have expired recently; retry"));
-    }
-    if (found.revisions.empty()) return done(std::nullopt);
-    std::string keys;
-    for (const boost::json::value& key : stray_examples(found)) {
-      keys += (keys.empty() ? "" : ", ") + json_string(key.get_string());
-    }
-    done(
-        unsafe("finalizing reserves the prefix __keyspace__/{ for the etcd API, which would hide "
-               "keys such as " +
-               keys + ". Delete them, or move them to " + std::string(kRenamedKeysBegin) +
-               " with greyctl cluster rename-reserved-keys"));
-  };
-  find_stray_keys(router, {stray_deadline_ns(router, deadline_ns)}, decide);
+Async<std::optional<Document>> check_reserved_prefix(Router* router, uint64_t deadline_ns) {
+  const StrayScan scan{stray_deadline_ns(router, deadline_ns)};
+  const StrayKeys found = co_await await_stray_keys(router, scan);
+  if (found.code != KvCode::ok) co_return stray_failure(found.code, found.message);
+  if (found.revisions.empty() && found.next) {
+    co_return stray_failure(KvCode::no_quorum, "too many have expired recently; retry");
+  }
+  if (found.revisions.empty()) co_return std::nullopt;
+  std::string keys;
+  for (const boost::json::value& key : stray_examples(found)) {
+    keys += (keys.empty() ? "" : ", ") + json_string(key.get_string());
+  }
+  co_return unsafe(
+      "finalizing reserves the prefix __keyspace__/{ for the etcd API, which would hide "
+      "keys such as " +
+      keys + ". Delete them, or move them to " + std::string(kRenamedKeysBegin) +
+      " with greyctl cluster rename-reserved-keys");
 }
 
-void rename_reserved_keys(Router* router, const VerbRequest& request,
-                          const AdminOperation::Respond& done) {
+Async<Document> rename_reserved_keys(Router* router, const VerbRequest& request) {
   const boost::json::object fields = fields_of(request.body);
   const boost::json::value* plan = fields.if_contains("plan");
   const std::optional<std::string> from = from_base64(text_at(fields, "cursor"));
   const size_t known = (plan ? 1 : 0) + (fields.contains("cursor") ? 1 : 0);
   if (!from || (fields.contains("cursor") && !is_keyspace_key(*from)) ||
       (plan && !plan->is_bool()) || fields.size() != known) {
-    return done(error_document(
+    co_return error_document(
         400, "bad_request",
         R"(the body may have "plan", true or false, and "cursor", the "next" of a response)",
-        false));
+        false);
   }
   const uint64_t deadline_ns = stray_deadline_ns(router, request.deadline_ns);
-  const auto rename = [router, deadline_ns, done,
-                       is_plan = flag_at(fields, "plan")](StrayKeys found) {
-    if (found.code != KvCode::ok) return done(stray_failure(found.code, found.message));
-    const boost::json::array examples = stray_examples(found);
-    if (is_plan) {
-      return done(renamed_document(found.revisions.size(), examples, {.next = found.next}));
-    }
-    rename_stray_keys(
-        router, std::move(found), deadline_ns, [done, examples](const RenamedKeys& renamed) {
-          if (renamed.code != KvCode::ok) return done(stray_failure(renamed.code, renamed.message));
-          done(renamed_document(renamed.count + renamed.conflicts.size(), examples, renamed));
-        });
-  };
-  find_stray_keys(router, {deadline_ns, has_keyspace_level(*router), false, *from}, rename);
+  const StrayScan scan{deadline_ns, has_keyspace_level(*router), false, *from};
+  StrayKeys found = co_await await_stray_keys(router, scan);
+  if (found.code != KvCode::ok) co_return stray_failure(found.code, found.message);
+  const boost::json::array examples = stray_examples(found);
+  if (flag_at(fields, "plan")) {
+    co_return renamed_document(found.revisions.size(), examples, {.next = found.next});
+  }
+  Awaited<RenamedKeys> renaming;
+  rename_stray_keys(router, std::move(found), deadline_ns, renaming.callback());
+  const RenamedKeys renamed = co_await renaming;
+  if (renamed.code != KvCode::ok) co_return stray_failure(renamed.code, renamed.message);
+  co_return renamed_document(renamed.count + renamed.conflicts.size(), examples, renamed);
 }
 
 }  // namespace grey::kv

@@ -1,9 +1,8 @@
 // The actions about ordinary keys under the prefix of versioned keyspaces (reserved/stray_scan.h).
-// All run on loop 0, with that loop's router, and call `done` once.
+// All run on loop 0, with that loop's router.
 #ifndef GREY_SERVICE_KV_CLUSTER_RESERVED_KEY_ACTIONS_H_
 #define GREY_SERVICE_KV_CLUSTER_RESERVED_KEY_ACTIONS_H_
 
-#include <functional>
 #include <optional>
 
 #include "cluster/admin_operations.h"
@@ -17,11 +16,9 @@ void count_hidden_keys(Router* router, const VerbRequest& request,
 
 // These two need all members to run this release.
 // Gives the reason why the cluster must stay below kKeyspaceLevel, if there is one.
-void check_reserved_prefix(Router* router, uint64_t deadline_ns,
-                           const std::function<void(std::optional<Document>)>& done);
+Async<std::optional<Document>> check_reserved_prefix(Router* router, uint64_t deadline_ns);
 // Renames some, or with "plan" only finds them.
-void rename_reserved_keys(Router* router, const VerbRequest& request,
-                          const AdminOperation::Respond& done);
+Async<Document> rename_reserved_keys(Router* router, const VerbRequest& request);
 
 }  // namespace grey::kv
 

@@ -26,16 +26,16 @@ struct ScheduleView {
 };
 
 // Everything on loop 0.
-class Scheduler final : public Component, private Task {
+class Scheduler final : public JobComponent {
  public:
   Scheduler(RouterShared* shared, Control* control, Gatherer* gatherer, const Genesis* genesis);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   // Looks now, as after a change that somebody waits for.
   void hurry();
-  // Calls back once a look has ended that began after this call: what latest() tells then was so
-  // since.
-  void look_anew(std::function<void()> seen);
+  // Returns once a look has ended that began after this call: what latest() tells then was so
+  // since. False at shutdown.
+  Async<bool> look_anew();
   // Whether this node led the control group at its latest look.
   bool leads() const { return term_ != 0; }
   // Whether nobody has heard the member for as long as one has to be silent that is given up.
@@ -44,47 +44,37 @@ class Scheduler final : public Component, private Task {
   const ScheduleView* latest() const { return latest_.get(); }
   // With a new secret each time.
   GossipKeyRules gossip_key_rules() const;
-  void stop(Stopped stopped) override;
 
  private:
   struct Look;
 
-  void run() noexcept override { look(); }
-  void look();
-  void judge(const ControlLeader& leader);
-  void found(const ClusterView& view);
-  void found_at(uint32_t common);
-  void plan(const ClusterView& view);
-  void planned(const std::shared_ptr<Look>& look);
-  void change(ControlState wanted, uint64_t from_revision);
-  void rest(bool moving);
+  Async<> run();
+  void look_in(uint64_t delay_ns);
+  // These two return whether anything is moving, so that the next look comes soon.
+  Async<bool> look();
+  Async<bool> plan(const ClusterView& view);
+  Async<> found(const ClusterView& view);
 
   RouterShared* shared_;
   Control* control_;
   Gatherer* gatherer_;
   const Genesis* genesis_;
-  Loop* loop_;
   std::shared_ptr<const Topology> topology_;
-  Ref<Timer> timer_;
   uint64_t term_ = 0;  // in which this node leads the control group; 0: it does not
   PlacerMemory memory_;
   LeaderlessSince leaderless_;
   uint64_t split_look_ns_ = 0;  // the longest pause while splits run; 0: none does
   std::map<uint32_t, uint64_t> silent_since_ns_;  // by number: members that nobody hears
   std::unique_ptr<ScheduleView> latest_;
-  struct Onlooker {
-    uint64_t look;  // the first one that will do
-    std::function<void()> seen;
-  };
-  std::vector<Onlooker> onlookers_;
-  uint64_t looks_ = 0;        // begun so far
+  uint64_t next_look_ns_ = 0;
+  Signal rescheduled_;
+  Signal looked_;
   uint32_t idle_looks_ = 0;   // in a row, that had nothing to change
   bool asked_again_ = false;  // before the founding, since some node did not answer
   bool looking_ = false;
   bool changed_ = false;  // the control state, since the last look began
   bool hurried_ = false;
   bool write_failed_ = false;
-  std::function<void()> stopped_;
 };
 
 }  // namespace grey::kv

@@ -19,18 +19,17 @@ std::string printable_address(std::string address) {
 }
 
 SplitGuard::SplitGuard(Host* host, std::vector<std::string> bootstrap_peers)
-    : host_(host),
-      loop_(host->loop(0)),
+    : JobComponent(host->loop(0)),
+      host_(host),
       bootstrap_peers_(std::move(bootstrap_peers)),
       foreign_peers_(query_interface<ForeignPeers>(host->peers())),
-      notices_(query_interface<Notices>(host)),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
+      notices_(query_interface<Notices>(host)) {
   if (!foreign_peers_) return;
   foreign_peers_->set_observer(this);
   wait_left_ns_ = host->config()->duration_ns("bootstrap_wait", kRedialWindowNs);
   // Several empty peers are almost always a new cluster, so they wait for one or two redials only.
   if (bootstrap_peers_.size() > 1) wait_left_ns_ /= 3;
-  schedule();
+  scope_.spawn(count_down());
 }
 
 // A lone node remembers a caller until it restarts, since the members may only be cut off. Several
@@ -85,8 +84,8 @@ void SplitGuard::on_foreign_callee(uint32_t number, const char* address) noexcep
 }
 
 void SplitGuard::renew(Sighting* sighting) {
-  sighting->expires_ns = loop_->now_ns() + kSightingNs;
-  schedule();
+  sighting->expires_ns = scope_.now_ns() + kSightingNs;
+  if (scope_.idle()) scope_.spawn(count_down());
 }
 
 void SplitGuard::report(Sighting* sighting, const std::string& problem) {
@@ -94,28 +93,25 @@ void SplitGuard::report(Sighting* sighting, const std::string& problem) {
   if (!std::exchange(sighting->reported, true)) log_line(host_, LogLevel::error, problem);
 }
 
-void SplitGuard::schedule() {
-  if (!std::exchange(scheduled_, true)) timer_->arm(loop_->now_ns() + kGuardTickNs);
-}
-
-void SplitGuard::run() noexcept {
-  scheduled_ = false;
-  wait_left_ns_ -= std::min(wait_left_ns_, kGuardTickNs);
-  if (wait_left_ns_ != 0 && !topology_) schedule();
-  for (Sighting* sighting : {&inbound_, &outbound_}) {
-    if (loop_->now_ns() < sighting->expires_ns) {
-      schedule();
-      continue;
+// Runs until the bootstrap wait is over and all sightings have expired.
+Async<> SplitGuard::count_down() {
+  bool pending = true;
+  while (pending) {
+    if (!co_await scope_.sleep(kGuardTickNs)) break;
+    wait_left_ns_ -= std::min(wait_left_ns_, kGuardTickNs);
+    for (Sighting* sighting : {&inbound_, &outbound_}) {
+      if (scope_.now_ns() < sighting->expires_ns) continue;
+      if (sighting->reported && notices_) notices_->set(sighting->topic, NoticeKind::problem, "");
+      *sighting = {.topic = sighting->topic};
     }
-    if (sighting->reported && notices_) notices_->set(sighting->topic, NoticeKind::problem, "");
-    *sighting = {.topic = sighting->topic};
+    const bool waits = wait_left_ns_ != 0 && !topology_;
+    pending = waits || inbound_.expires_ns != 0 || outbound_.expires_ns != 0;
   }
 }
 
 void SplitGuard::stop(Stopped stopped) {
   if (foreign_peers_) foreign_peers_->set_observer(nullptr);
-  timer_ = {};
-  stopped();
+  scope_.close(std::move(stopped));
 }
 
 }  // namespace grey::kv

@@ -29,7 +29,7 @@ inline constexpr char kForeignCallerTopic[] = "cluster.foreign_caller";
 std::string printable_address(std::string address);
 
 // Everything on loop 0.
-class SplitGuard final : public Component, private ForeignPeerObserver, private Task {
+class SplitGuard final : public JobComponent, private ForeignPeerObserver {
  public:
   SplitGuard(Host* host, std::vector<std::string> bootstrap_peers);
 
@@ -54,18 +54,14 @@ class SplitGuard final : public Component, private ForeignPeerObserver, private 
 
   void on_foreign_caller(const PeerInfo* caller) noexcept override;
   void on_foreign_callee(uint32_t number, const char* address) noexcept override;
-  void run() noexcept override;
+  Async<> count_down();
   void renew(Sighting* sighting);
   void report(Sighting* sighting, const std::string& problem);
-  void schedule();
 
   Host* host_;
-  Loop* loop_;
   const std::vector<std::string> bootstrap_peers_;
   Ref<ForeignPeers> foreign_peers_;  // null if the host lacks it, like the next one
   Ref<Notices> notices_;
-  Ref<Timer> timer_;
-  bool scheduled_ = false;
   // Counted down in ticks, so that time in which the loop does not run is not taken for silence.
   uint64_t wait_left_ns_ = 0;
   std::shared_ptr<const Topology> topology_;

@@ -44,23 +44,20 @@ std::optional<Document> read_split_subject(const json::object& fields, const Con
 
 }  // namespace
 
-void ClusterVerbs::split(const VerbRequest& request, Done done) {
-  const Done respond = std::move(done);
-  with_current_reports(respond, [this, request, respond] { split_as_seen(request, respond); });
-}
-
 // Responds as soon as the job exists. A client that waited for its end, and lost the response,
 // would split all shards again.
-void ClusterVerbs::split_as_seen(const VerbRequest& request, Done done) {
+Async<Document> ClusterVerbs::split(const VerbRequest& request) {
+  const Failure failure = co_await refresh_reports();
+  if (failure) co_return *failure;
   const json::object fields = fields_of(request.body);
   uint32_t subject = kAllShards;
-  if (auto refusal = read_split_subject(fields, *state(), &subject)) return done(*refusal);
+  if (auto refusal = read_split_subject(fields, *state(), &subject)) co_return *refusal;
   if (state()->cluster.level < kSplitLevel) {
-    return done(level_unavailable(*state(), kSplitLevel, "shard splits"));
+    co_return level_unavailable(*state(), kSplitLevel, "shard splits");
   }
   const Observations& seen = scheduler_->latest()->seen;
   if (flag_at(fields, "dry_run")) {
-    return done({200, json::serialize(describe_split_plan({*state(), seen}, subject))});
+    co_return Document{200, json::serialize(describe_split_plan({*state(), seen}, subject))};
   }
   const auto start = [subject, seen, request_id = request_id_in(fields),
                       now_ms = shared_->host->clock()->wall_ms()](ControlState* state,
@@ -77,15 +74,13 @@ void ClusterVerbs::split_as_seen(const VerbRequest& request, Done done) {
     return job.id;
   };
   const bool is_repeatable = subject != kAllShards || request_id_in(fields) != 0;
-  const auto respond = [is_repeatable, done = std::move(done)](Document response) {
-    if (response.http_status != 504 || is_repeatable) return done(std::move(response));
-    done(error_document(504, "unknown_outcome",
-                        "the control group did not confirm the split in time; check "
-                        "/v1/cluster/jobs first, because a retry may split all shards twice",
-                        false));
-  };
-  begin(subject == kAllShards ? "all shards" : shard_list({subject}), start, request, respond,
-        JobWait::until_begun);
+  const std::string shards = subject == kAllShards ? "all shards" : shard_list({subject});
+  const Document response = co_await begin(shards, start, request, JobWait::until_begun);
+  if (response.http_status != 504 || is_repeatable) co_return response;
+  co_return error_document(504, "unknown_outcome",
+                           "the control group did not confirm the split in time; check "
+                           "/v1/cluster/jobs first, because a retry may split all shards twice",
+                           false);
 }
 
 }  // namespace grey::kv

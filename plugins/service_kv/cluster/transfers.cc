@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+
+#include "cluster/awaited_calls.h"
 #include "cluster/previews.h"
 
 namespace grey::kv {
@@ -28,61 +30,110 @@ TransferResult result_of(uint32_t group, Status status) {
 
 // On the group's loop.
 void carry_out(Router* router, const TransferOrder& order, uint32_t own_number, uint64_t keep_ns,
-               std::function<void(Status)> done) {
+               Completion* done) {
   ShardReplica* replica = router->replica(order.group);
   GroupStatus status{};
   status.struct_size = sizeof(status);
   if (replica && replica->group()) replica->group()->status(&status);
   if (status.role != GroupRole::leader || status.term != order.term) {
-    return done(make_status(StatusCode::not_leader));
+    return done->complete(make_status(StatusCode::not_leader));
   }
-  if (order.to != own_number)
-    return replica->group()->transfer(order.to, completion(std::move(done)));
+  if (order.to != own_number) return replica->group()->transfer(order.to, done);
   replica->group()->keep_leadership(keep_ns);
-  done(ok_status());
+  done->complete(ok_status());
 }
 
 }  // namespace
 
+// What one request has seen and ordered so far.
+struct Transfers::Progress {
+  struct Ordered {
+    uint64_t term = 0;
+    bool doubtful = false;  // an order in this term may work yet, whatever becomes of another one
+  };
+
+  TransferWish wish;
+  std::map<uint32_t, uint32_t> first_leaders;  // by group, as they were first seen
+  std::map<uint32_t, Ordered> ordered;         // by group: not known to have done nothing
+  KeptGroups kept;
+  bool moved = false;              // some group has another leader than at first
+  bool pauses = false;             // before the next look
+  const char* code = "no_quorum";  // why it is not done yet
+  std::string waits_for;
+
+  void note_leaders(const std::map<uint32_t, KnownLeader>& leaders) {
+    for (const auto& [group, leader] : leaders) {
+      if (!wish.all && group != wish.group) continue;
+      const uint32_t first = first_leaders.try_emplace(group, leader.node).first->second;
+      moved = moved || first != leader.node;
+      const auto open = ordered.find(group);
+      if (open != ordered.end() && open->second.term < leader.term) ordered.erase(open);
+    }
+    // Who leads at first is to be followed by somebody else: once.
+    if (wish.to == 0 && wish.from == 0 && leaders.contains(wish.group)) {
+      wish.from = leaders.at(wish.group).node;
+    }
+  }
+
+  void note_result(uint32_t node, const TransferOrder& order, const TransferResult& result) {
+    if (result.outcome == TransferOutcome::done) {
+      if (order.to == node) kept[order.group] = order.term;
+      return;
+    }
+    pauses = true;
+    code = "node_unavailable";
+    waits_for = result.reason;
+    const auto open = ordered.find(order.group);
+    if (open == ordered.end() || open->second.term != order.term) return;
+    if (result.outcome == TransferOutcome::uncertain) open->second.doubtful = true;
+    if (!open->second.doubtful) ordered.erase(open);
+  }
+
+  // A refusal promises that nothing was changed.
+  Document failure(Document refusal) const {
+    if (!moved && ordered.empty()) return refusal;
+    std::string text = "the transfer started but is not confirmed";
+    if (!waits_for.empty()) text += " (" + waits_for + ")";
+    return error_document(504, "unknown_outcome", text + "; it is safe to retry", false);
+  }
+};
+
 Transfers::Transfers(RouterShared* shared, Gatherer* gatherer, uint64_t keep_ns)
-    : shared_(shared),
-      host_(shared->host),
-      loop_(host_->loop(0)),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       gatherer_(gatherer),
-      keep_ns_(keep_ns),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
+      keep_ns_(keep_ns) {}
 
 void Transfers::set_topology(const std::shared_ptr<const Topology>& topology) {
   if (topology->knows_placement()) topology_ = topology;  // until then requests are refused
 }
 
 void Transfers::request(ByteView body, uint64_t deadline_ns, Done done) {
-  if (!topology_ || stopped_ || shared_->draining.load()) {
+  if (!topology_ || scope_.stopping() || shared_->draining.load()) {
     const char* why = topology_ ? "this node is shutting down" : "this node is still starting";
     return done(error_document(503, "starting", why, true));
   }
   TransferWish wish;
   if (auto refusal = read_transfer_wish(body, *topology_, &wish)) return done(std::move(*refusal));
-  if (jobs_.size() >= kMaxJobs) {
+  if (running_ >= kMaxJobs) {
     return done(error_document(429, "busy", "too many transfers in progress; retry later", true));
   }
-  const uint64_t id = next_id_++;
-  Job& job = jobs_[id];
-  job.wish = wish;
-  job.deadline_ns = deadline_ns;
-  job.done = std::move(done);
-  look(id);
+  ++running_;
+  scope_.spawn(transfer(wish, deadline_ns), [this, done = std::move(done)](Document response) {
+    --running_;
+    done(std::move(response));
+  });
 }
 
 void Transfers::preview(ByteView body, const Done& done) {
   const Document unavailable =
       error_document(503, "starting", "this node is not serving as a member", true);
-  if (!topology_ || stopped_) return done(unavailable);
+  if (!topology_ || scope_.stopping()) return done(unavailable);
   TransferWish wish;
   if (auto refusal = read_transfer_wish(body, *topology_, &wish)) return done(std::move(*refusal));
-  gatherer_->gather([this, wish, unavailable, done](const ClusterView& view) {
-    if (stopped_) return done(unavailable);
-    const TransferPlan plan = plan_transfer(view, wish, {});
+  scope_.spawn(gatherer_->gather(), [this, wish, unavailable, done](const Gatherer::View& view) {
+    if (scope_.stopping()) return done(unavailable);
+    const TransferPlan plan = plan_transfer(*view, wish, {});
     if (plan.done) return done(preview_document(false));
     if (plan.refusal) return done(*plan.refusal);
     if (plan.orders.empty() && plan.keeps.empty()) {
@@ -92,162 +143,117 @@ void Transfers::preview(ByteView body, const Done& done) {
   });
 }
 
-void Transfers::look(uint64_t id) {
-  // Results that have not come by now are not waited for: what is seen counts.
-  jobs_.at(id).calls.clear();
-  jobs_.at(id).missing = 0;
-  jobs_.at(id).wake_ns = 0;
-  gatherer_->gather([this, id](const ClusterView& view) { judge(id, view); });
-  arm();
+Async<Document> Transfers::transfer(TransferWish wish, uint64_t deadline_ns) {
+  Progress progress;
+  progress.wish = wish;
+  while (!scope_.stopping()) {
+    const auto view = co_await scope_.with_deadline(gatherer_->gather(), deadline_ns);
+    if (!view) break;
+    const TransferPlan plan = plan_transfer(**view, progress.wish, progress.kept);
+    progress.note_leaders(plan.leaders);
+    if (plan.done) co_return success(progress, plan);
+    if (plan.refusal) co_return progress.failure(*plan.refusal);
+    if (!plan.waits_for.empty()) {
+      progress.code = plan.code;
+      progress.waits_for = plan.waits_for;
+    }
+    co_await give_orders(&progress, plan, deadline_ns);
+    if (scope_.now_ns() >= deadline_ns) break;
+  }
+  if (scope_.stopping()) {
+    co_return progress.failure(error_document(503, "starting", "this node is shutting down", true));
+  }
+  const std::string why = progress.waits_for.empty() ? "timed out" : progress.waits_for;
+  co_return progress.failure(
+      error_document(503, progress.code, "nothing was transferred: " + why, true));
 }
 
-void Transfers::judge(uint64_t id, const ClusterView& view) {
-  const auto found = jobs_.find(id);
-  if (found == jobs_.end() || stopped_) return;
-  Job& job = found->second;
-  TransferPlan plan = plan_transfer(view, job.wish, job.kept);
-  for (const auto& [group, leader] : plan.leaders) {
-    if (!job.wish.all && group != job.wish.group) continue;
-    const uint32_t first = job.first_leaders.try_emplace(group, leader.node).first->second;
-    job.moved = job.moved || first != leader.node;
-    const auto ordered = job.ordered.find(group);
-    const bool over = ordered != job.ordered.end() && ordered->second.term < leader.term;
-    if (over) job.ordered.erase(ordered);
-  }
-  // Who leads at first is to be followed by somebody else: once.
-  if (job.wish.to == 0 && job.wish.from == 0 && plan.leaders.contains(job.wish.group)) {
-    job.wish.from = plan.leaders[job.wish.group].node;
-  }
-  if (plan.done) return succeed(id, plan);
-  if (plan.refusal) return fail(id, std::move(*plan.refusal));
-  if (!plan.waits_for.empty()) {
-    job.code = plan.code;
-    job.waits_for = plan.waits_for;
-  }
-  job.wake_ns = loop_->now_ns() + kLookAgainNs;
-  give_orders(id, &job, &plan);
-  arm();
-}
-
-void Transfers::give_orders(uint64_t id, Job* job, TransferPlan* plan) {
-  std::map<uint32_t, std::vector<TransferOrder>> all = std::move(plan->orders);
+Async<> Transfers::give_orders(Progress* progress, const TransferPlan& plan, uint64_t deadline_ns) {
+  std::map<uint32_t, std::vector<TransferOrder>> all = plan.orders;
   for (auto& [node, orders] : all) {
     if (orders.size() > kOrdersAtOnce) orders.resize(kOrdersAtOnce);
   }
-  for (const auto& [node, orders] : plan->keeps) {
+  for (const auto& [node, orders] : plan.keeps) {
     all[node].insert(all[node].end(), orders.begin(), orders.end());
   }
-  for (const auto& [node, orders] : all) send_orders(id, job, node, orders);
+  // A hand-over ends within an election timeout; the results may be lost, though.
+  const uint64_t over_ns =
+      std::min(deadline_ns, scope_.now_ns() + 2 * topology_->election_timeout_ns);
+  progress->pauses = true;  // if nothing is sent; otherwise the last call to end decides
+  std::vector<Async<>> calls;
+  calls.reserve(all.size());
+  for (const auto& [node, orders] : all)
+    calls.push_back(send_orders(progress, node, orders, over_ns));
+  co_await when_all(std::move(calls));
+  const uint64_t wake_ns = std::min(deadline_ns, scope_.now_ns() + kLookAgainNs);
+  if (progress->pauses) co_await scope_.sleep_until(wake_ns);
 }
 
-void Transfers::send_orders(uint64_t id, Job* job, uint32_t node,
-                            const std::vector<TransferOrder>& orders) {
-  const auto encode = [&](uint64_t call_id) {
-    const std::vector<uint8_t> bytes = encode_transfer_orders({call_id, keep_ns_, orders});
-    return std::string(bytes.begin(), bytes.end());
+Async<> Transfers::send_orders(Progress* progress, uint32_t node, std::vector<TransferOrder> orders,
+                               uint64_t deadline_ns) {
+  const std::vector<uint8_t> bytes = encode_transfer_orders({0, keep_ns_, orders});
+  const std::string request(bytes.begin(), bytes.end());
+  TransferResults reply;
+  const auto accept = [&reply](uint32_t /*node*/, ByteView message) {
+    return decode_transfer_results(message, &reply);
   };
-  const auto replied = [this, id, node, orders](ByteView reply) {
-    TransferResults results;
-    if (!decode_transfer_results(reply, &results)) return false;
-    arrived(id, node, orders, results);
-    return true;
-  };
-  // Without results the job wakes up and looks for itself.
-  PeerRpc::Call call = shared_->rpc->call(
-      {node, MessageType::transfer_results, job->deadline_ns, encode, replied, [](RpcFailure) {}});
-  if (!call) {
-    job->code = "node_unavailable";
-    job->waits_for = std::string(topology_->node_id(node)) + " cannot be reached";
-    return;
+  const RpcOutcome outcome =
+      co_await shared_->rpc->ask_peer(&scope_, node, request, deadline_ns, accept);
+  if (outcome == RpcOutcome::not_sent) {
+    progress->code = "node_unavailable";
+    progress->waits_for = std::string(topology_->node_id(node)) + " cannot be reached";
+    co_return;
   }
   for (const TransferOrder& order : orders) {
     if (order.to == node) continue;
-    Ordered& ordered = job->ordered[order.group];
+    Progress::Ordered& ordered = progress->ordered[order.group];
     ordered = {order.term, ordered.term == order.term};
   }
-  // A hand-over ends within an election timeout; the results may be lost, though.
-  job->wake_ns = loop_->now_ns() + 2 * topology_->election_timeout_ns;
-  ++job->missing;
-  job->calls.push_back(std::move(call));
-}
-
-void Transfers::arrived(uint64_t id, uint32_t from, const std::vector<TransferOrder>& orders,
-                        const TransferResults& message) {
-  Job& job = jobs_.at(id);
-  bool refused = false;
-  for (const TransferResult& result : message.results) {
-    const auto given =
-        std::find_if(orders.begin(), orders.end(),
-                     [&result](const TransferOrder& order) { return order.group == result.group; });
-    if (given == orders.end()) continue;
-    if (result.outcome == TransferOutcome::done) {
-      if (given->to == from) job.kept[given->group] = given->term;
-      continue;
-    }
-    refused = true;
-    job.code = "node_unavailable";
-    job.waits_for = result.reason;
-    const auto ordered = job.ordered.find(result.group);
-    if (ordered == job.ordered.end() || ordered->second.term != given->term) continue;
-    if (result.outcome == TransferOutcome::uncertain) ordered->second.doubtful = true;
-    if (!ordered->second.doubtful) job.ordered.erase(ordered);
+  if (outcome != RpcOutcome::replied) {
+    reply.results.clear();                     // of a malformed reply
+    co_await scope_.sleep_until(deadline_ns);  // the next look shows what has happened
   }
-  const bool last = --job.missing == 0;
-  if (job.wake_ns == 0 || !last) return;
-  if (!refused) return look(id);
-  job.wake_ns = loop_->now_ns() + kLookAgainNs;
-  arm();
+  progress->pauses = false;
+  for (const TransferResult& result : reply.results) {
+    const auto order = std::ranges::find(orders, result.group, &TransferOrder::group);
+    if (order != orders.end()) progress->note_result(node, *order, result);
+  }
 }
 
 void Transfers::listen(PeerRpc* rpc) {
-  rpc->listen(MessageType::transfer_orders,
-              [this](const PeerMessage& message) { return on_orders(message); });
-}
-
-bool Transfers::on_orders(const PeerMessage& received) {
-  TransferOrders message;
-  if (!decode_transfer_orders(received.bytes, &message)) return false;
-  if (stopped_ || !topology_) return true;
-  execute(message, [this, from = received.from, id = message.id](auto results) {
-    const std::vector<uint8_t> bytes = encode_transfer_results({id, std::move(results)});
-    shared_->rpc->send(from, {bytes.begin(), bytes.end()});
+  rpc->listen(MessageType::transfer_orders, [this](const PeerMessage& received) {
+    TransferOrders message;
+    if (!decode_transfer_orders(received.bytes, &message)) return false;
+    if (topology_ && !scope_.stopping()) scope_.spawn(execute(received.from, std::move(message)));
+    return true;
   });
-  return true;
 }
 
-void Transfers::execute(const TransferOrders& message, Executed done) {
-  struct Execution {
-    std::vector<TransferResult> results;
-    size_t missing;
-    Executed done;
-  };
-  auto execution =
-      std::make_shared<Execution>(Execution{{}, message.orders.size(), std::move(done)});
-  if (message.orders.empty()) return execution->done({});
-  for (const TransferOrder& order : message.orders) {
-    const auto ended = [this, execution, group = order.group](Status status) {
-      post(loop_, [this, execution, result = result_of(group, status)] {
-        execution->results.push_back(result);
-        if (--execution->missing == 0 && !stopped_) execution->done(std::move(execution->results));
-      });
-    };
-    if (order.group >= topology_->groups()) {
-      ended(make_status(StatusCode::invalid_argument));
-      continue;
-    }
+Async<> Transfers::execute(uint32_t from, TransferOrders message) {
+  std::vector<Async<TransferResult>> parts;
+  parts.reserve(message.orders.size());
+  for (const auto& order : message.orders) parts.push_back(execute_order(order, message.keep_ns));
+  std::vector<TransferResult> results = co_await when_all(std::move(parts));
+  const std::vector<uint8_t> bytes = encode_transfer_results({message.id, std::move(results)});
+  if (!scope_.stopping()) shared_->rpc->send(from, {bytes.begin(), bytes.end()});
+}
+
+Async<TransferResult> Transfers::execute_order(TransferOrder order, uint64_t keep_ns) {
+  Status status = make_status(StatusCode::invalid_argument);
+  if (order.group < topology_->groups()) {
     Router* router = shared_->routers[shared_->consensus->loop_of(order.group)].get();
-    post(router->own_loop(), [router, order, own = topology_->own_number, keep_ns = message.keep_ns,
-                              ended] { carry_out(router, order, own, keep_ns, ended); });
+    const auto start = std::bind_front(carry_out, router, order, topology_->own_number, keep_ns);
+    status = co_await await_handover(&scope_, router->own_loop(), start);
   }
+  co_return result_of(order.group, status);
 }
 
-void Transfers::succeed(uint64_t id, const TransferPlan& plan) {
-  const Job& job = jobs_.at(id);
+Document Transfers::success(const Progress& progress, const TransferPlan& plan) const {
   json::array moved;
-  for (const auto& [group, first] : job.first_leaders) {
+  for (const auto& [group, first] : progress.first_leaders) {
     const auto now = plan.leaders.find(group);
     if (now == plan.leaders.end() || now->second.node == first) continue;
-    if (job.wish.all && first != job.wish.from) continue;
+    if (progress.wish.all && first != progress.wish.from) continue;
     json::object out;
     out["shard"] = group == kControlGroup ? json::value("control") : json::value(group - 1);
     out["from"] = topology_->node_id(first);
@@ -259,69 +265,13 @@ void Transfers::succeed(uint64_t id, const TransferPlan& plan) {
   out["done"] = true;
   out["leader"] = nullptr;
   out["term"] = nullptr;
-  const auto asked = plan.leaders.find(job.wish.all ? kControlGroup : job.wish.group);
+  const auto asked = plan.leaders.find(progress.wish.all ? kControlGroup : progress.wish.group);
   if (asked != plan.leaders.end()) {
     out["leader"] = topology_->node_id(asked->second.node);
     out["term"] = asked->second.term;
   }
   out["moved"] = std::move(moved);
-  end(id, {200, json::serialize(out)});
-}
-
-// 503 promises that nothing was changed.
-void Transfers::fail(uint64_t id, Document document) {
-  const Job& job = jobs_.at(id);
-  if (job.moved || !job.ordered.empty()) document = out_of_time(job);
-  end(id, std::move(document));
-}
-
-Document Transfers::out_of_time(const Job& job) const {
-  if (!job.moved && job.ordered.empty()) {
-    const std::string why = job.waits_for.empty() ? "timed out" : job.waits_for;
-    return error_document(503, job.code, "nothing was transferred: " + why, true);
-  }
-  std::string text = "the transfer started but is not confirmed";
-  if (!job.waits_for.empty()) text += " (" + job.waits_for + ")";
-  return error_document(504, "unknown_outcome", text + "; it is safe to retry", false);
-}
-
-void Transfers::end(uint64_t id, Document document) {
-  auto node = jobs_.extract(id);
-  node.mapped().done(std::move(document));
-}
-
-void Transfers::run() noexcept {
-  const uint64_t now_ns = loop_->now_ns();
-  std::vector<uint64_t> over, due;
-  for (const auto& [id, job] : jobs_) {
-    if (job.deadline_ns <= now_ns) {
-      over.push_back(id);
-    } else if (job.wake_ns != 0 && job.wake_ns <= now_ns) {
-      due.push_back(id);
-    }
-  }
-  for (const uint64_t id : over) fail(id, out_of_time(jobs_.at(id)));
-  for (const uint64_t id : due) look(id);
-  arm();
-}
-
-void Transfers::arm() {
-  uint64_t next_ns = UINT64_MAX;
-  for (const auto& [id, job] : jobs_) {
-    next_ns = std::min(next_ns, job.deadline_ns);
-    if (job.wake_ns != 0) next_ns = std::min(next_ns, job.wake_ns);
-  }
-  if (next_ns != UINT64_MAX && timer_) timer_->arm(next_ns);
-}
-
-void Transfers::stop(Stopped stopped) {
-  stopped_ = true;
-  while (!jobs_.empty()) {
-    const uint64_t id = jobs_.begin()->first;
-    fail(id, error_document(503, "starting", "this node is shutting down", true));
-  }
-  timer_ = {};
-  stopped();
+  return {200, json::serialize(out)};
 }
 
 }  // namespace grey::kv

@@ -4,9 +4,7 @@
 #define GREY_SERVICE_KV_TRANSFERS_H_
 
 #include <functional>
-#include <map>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "cluster/gatherer.h"
@@ -18,7 +16,7 @@
 namespace grey::kv {
 
 // Everything on loop 0.
-class Transfers final : public Component, private Task {
+class Transfers final : public JobComponent {
  public:
   using Done = std::function<void(Document)>;
 
@@ -35,55 +33,23 @@ class Transfers final : public Component, private Task {
 
   void listen(PeerRpc* rpc) override;
 
-  // Answers those who wait. Nothing is ordered any more.
-  void stop(Stopped stopped) override;
-
  private:
-  using Executed = std::function<void(std::vector<TransferResult>)>;
-  struct Ordered {
-    uint64_t term = 0;
-    bool doubtful = false;  // an order in this term may work yet, whatever becomes of another one
-  };
-  struct Job {
-    TransferWish wish;
-    uint64_t deadline_ns = 0;
-    Done done;
-    std::map<uint32_t, uint32_t> first_leaders;  // by group, as they were first seen
-    std::map<uint32_t, Ordered> ordered;         // by group: not known to have done nothing
-    KeptGroups kept;
-    bool moved = false;                // some group has another leader than at first
-    std::vector<PeerRpc::Call> calls;  // of orders
-    uint32_t missing = 0;              // results of orders
-    uint64_t wake_ns = 0;              // 0: the view is being gathered
-    const char* code = "no_quorum";    // why it is not done yet
-    std::string waits_for;
-  };
+  struct Progress;
 
-  void run() noexcept override;
-  void arm();
-  void look(uint64_t id);
-  void judge(uint64_t id, const ClusterView& view);
-  void give_orders(uint64_t id, Job* job, TransferPlan* plan);
-  void send_orders(uint64_t id, Job* job, uint32_t node, const std::vector<TransferOrder>& orders);
-  void arrived(uint64_t id, uint32_t from, const std::vector<TransferOrder>& orders,
-               const TransferResults& message);
-  bool on_orders(const PeerMessage& received);
-  void execute(const TransferOrders& message, Executed done);
-  void succeed(uint64_t id, const TransferPlan& plan);
-  void fail(uint64_t id, Document document);
-  void end(uint64_t id, Document document);
-  Document out_of_time(const Job& job) const;
+  Async<Document> transfer(TransferWish wish, uint64_t deadline_ns);
+  // Returns when it is time to look at the cluster again.
+  Async<> give_orders(Progress* progress, const TransferPlan& plan, uint64_t deadline_ns);
+  Async<> send_orders(Progress* progress, uint32_t node, std::vector<TransferOrder> orders,
+                      uint64_t deadline_ns);
+  Async<> execute(uint32_t from, TransferOrders message);
+  Async<TransferResult> execute_order(TransferOrder order, uint64_t keep_ns);
+  Document success(const Progress& progress, const TransferPlan& plan) const;
 
   RouterShared* shared_;
-  Host* host_;
-  Loop* loop_;
   Gatherer* gatherer_;
   const uint64_t keep_ns_;
   std::shared_ptr<const Topology> topology_;
-  std::map<uint64_t, Job> jobs_;
-  uint64_t next_id_ = 0;
-  bool stopped_ = false;
-  Ref<Timer> timer_;
+  size_t running_ = 0;  // requests
 };
 
 }  // namespace grey::kv

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/awaited_calls.h"
 #include "cluster/consensus_limits.h"
 
 namespace grey::kv {
@@ -24,25 +25,24 @@ bool is_blank(const Newcomer& node, const Member& member) {
 
 WipedMembers::WipedMembers(RouterShared* shared, Control* control, Scheduler* scheduler,
                            uint64_t wiped_after_ns)
-    : shared_(shared),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       control_(control),
       scheduler_(scheduler),
-      loop_(shared->host->loop(0)),
-      wiped_after_ns_(wiped_after_ns),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
+      wiped_after_ns_(wiped_after_ns) {}
 
 void WipedMembers::set_topology(const std::shared_ptr<const Topology>& topology) {
   const bool first = !topology_;
   topology_ = topology;
-  if (first && wiped_after_ns_ != 0) look();
+  if (!first || wiped_after_ns_ == 0 || scope_.stopping()) return;
+  scope_.every(kProbeNs, [this] { look(); });
+  look();
 }
 
 void WipedMembers::look() {
-  if (stopped_) return;
-  timer_->arm(loop_->now_ns() + kProbeNs);
   report_blocked();
   if (!scheduler_->leads()) return blank_.clear();
-  if (probed_ != 0) return;
+  if (probing_) return;
   const auto is_away = [this](const Member* member) {
     return is_staying(*member) && member->number != topology_->own_number &&
            !shared_->routers[0]->linked_to(member->number);
@@ -53,8 +53,8 @@ void WipedMembers::look() {
   auto next = std::find_if(behind_last, members.end(), is_away);
   if (next == members.end()) next = std::find_if(members.begin(), members.end(), is_away);
   if (next == members.end()) return blank_.clear();
-  probed_ = last_ = (*next)->number;
-  shared_->host->peers()->probe((*next)->raft_address.c_str(), this);
+  last_ = (*next)->number;
+  scope_.spawn(probe(last_, (*next)->raft_address));
 }
 
 // No job exists before a node is readmitted, so the cluster status has to name the blocker.
@@ -71,26 +71,26 @@ void WipedMembers::report_blocked() {
   }
 }
 
-void WipedMembers::probed(Status status, const PeerInfo* info, const char*) noexcept {
-  const uint32_t number = std::exchange(probed_, 0);
-  if (stopped_) return std::exchange(stopped_, [] {})();
+Async<> WipedMembers::probe(uint32_t number, std::string address) {
+  probing_ = true;
+  const ProbeResult found = co_await probe_address(shared_->host, std::move(address));
+  probing_ = false;
+  if (scope_.stopping()) co_return;
   const Member* member = topology_->control->member(number);
-  const Newcomer node = status.ok() ? newcomer_of(*info) : Newcomer{};
+  const Newcomer node = found.node.value_or(Newcomer{});
   if (!member || !member->belongs() || !is_blank(node, *member)) {
     blank_.erase(number);
-    return;
+    co_return;
   }
   Blank& blank = blank_[number];
   if (blank.node.instance != node.instance) {
-    blank = {node, loop_->now_ns(), ""};
+    blank = {node, scope_.now_ns(), ""};
     log_line(shared_->host, LogLevel::warning, node.node_id, " at ", member->raft_address,
              " restarted with an empty data directory; it rejoins as a new member in ",
              wiped_after_ns_ / 1'000'000'000, " s");
   }
-  if (loop_->now_ns() < blank.since_ns + wiped_after_ns_) return;
-  scheduler_->look_anew([this, number] {
-    if (!stopped_) judge(number);
-  });
+  if (scope_.now_ns() < blank.since_ns + wiped_after_ns_) co_return;
+  if (co_await scheduler_->look_anew()) judge(number);
 }
 
 void WipedMembers::judge(uint32_t number) {
@@ -116,17 +116,8 @@ void WipedMembers::readmit(uint32_t number, const Newcomer& newcomer) {
     readmit_wiped(state, number, newcomer, now_ms);
     return true;
   };
-  control_->writer()->change(edit, loop_->now_ns() + kReadmitNs,
-                             [this](KvCode) { scheduler_->hurry(); });
-}
-
-void WipedMembers::stop(Stopped stopped) {
-  timer_ = {};
-  if (probed_ == 0) {
-    stopped_ = [] {};
-    return stopped();
-  }
-  stopped_ = std::move(stopped);
+  scope_.spawn(control_->writer()->change(edit, scope_.now_ns() + kReadmitNs),
+               [this](KvCode) { scheduler_->hurry(); });
 }
 
 }  // namespace grey::kv

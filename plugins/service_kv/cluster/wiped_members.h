@@ -5,7 +5,6 @@
 #ifndef GREY_SERVICE_KV_WIPED_MEMBERS_H_
 #define GREY_SERVICE_KV_WIPED_MEMBERS_H_
 
-#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -19,14 +18,13 @@
 namespace grey::kv {
 
 // Everything on loop 0.
-class WipedMembers final : public Component, private ProbeDone, private Task {
+class WipedMembers final : public JobComponent {
  public:
   // `wiped_after_ns`: how long it has to be there, blank; 0: nobody is let in by itself.
   WipedMembers(RouterShared* shared, Control* control, Scheduler* scheduler,
                uint64_t wiped_after_ns);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
-  void stop(Stopped stopped) override;
 
  private:
   struct Blank {
@@ -35,24 +33,20 @@ class WipedMembers final : public Component, private ProbeDone, private Task {
     std::string told;  // why it has to wait
   };
 
-  void run() noexcept override { look(); }
   void look();
   void report_blocked();
-  void probed(Status status, const PeerInfo* info, const char* why) noexcept override;
+  Async<> probe(uint32_t number, std::string address);
   void judge(uint32_t number);
   void readmit(uint32_t number, const Newcomer& newcomer);
 
   RouterShared* shared_;
   Control* control_;
   Scheduler* scheduler_;
-  Loop* loop_;
   const uint64_t wiped_after_ns_;
   std::shared_ptr<const Topology> topology_;
-  Ref<Timer> timer_;
   std::map<uint32_t, Blank> blank_;  // by the number of the member
-  uint32_t probed_ = 0;              // the member at whose address somebody is asked; 0: none
-  uint32_t last_ = 0;                // that was asked for: they take turns
-  std::function<void()> stopped_;
+  bool probing_ = false;
+  uint32_t last_ = 0;  // that was asked for: they take turns
 };
 
 }  // namespace grey::kv

@@ -10,9 +10,10 @@ namespace grey::kv {
 void add_diagnostics(const DiagnosticsInputs& inputs, Components* components,
                      AdminTable* documents) {
   RouterShared* shared = inputs.shared;
-  auto* traffic = components->add<TrafficSource>(shared, inputs.samplers);
   auto* health = components->add<HealthSource>(shared, inputs.membership, inputs.last_backup);
-  components->add<FactServer>(shared->host->clock(), traffic, health);
+  components->add<FactServer>(shared->host,
+                              std::bind_front(collect_traffic, shared, inputs.samplers),
+                              [health] { return health->collect(); });
   const auto surveyed = [&](FactsKind kind) {
     auto* survey = components->add<FactSurvey>(shared->host, shared->rpc, inputs.gatherer, kind);
     const auto run = [survey, readable_keys = inputs.readable_keys](

@@ -4,22 +4,28 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 
-#include "diagnostics/fact_source.h"
+#include "diagnostics/node_facts.h"
 #include "runtime/component.h"
 #include "runtime/peer_rpc.h"
 
 namespace grey::kv {
 
 // On loop 0.
-class FactServer final : public Component {
+class FactServer final : public JobComponent {
  public:
-  FactServer(Clock* clock, FactSource* traffic, FactSource* health)
-      : clock_(clock), started_ms_(clock->wall_ms()), queues_{{{traffic, {}}, {health, {}}}} {}
+  // Collects one kind of facts. It gets one call at a time.
+  using Source = std::function<Async<NodeFacts>()>;
+
+  FactServer(Host* host, const Source& traffic, const Source& health)
+      : JobComponent(host->loop(0)),
+        clock_(host->clock()),
+        started_ms_(clock_->wall_ms()),
+        queues_{{{traffic, {}}, {health, {}}}} {}
 
   void listen(PeerRpc* rpc) override;
-  void stop(Stopped stopped) override;
 
  private:
   struct Request {
@@ -27,18 +33,16 @@ class FactServer final : public Component {
     uint64_t arrived_ns;
   };
   struct Queue {
-    FactSource* source;
+    Source source;
     // By node. A node asks again only after it has given up on its previous request.
     std::map<uint32_t, Request> waiting;
   };
 
-  bool on_request(const PeerMessage& message);
-  void reply(FactsKind kind, NodeFacts facts);
+  Async<> serve(PeerCaller caller, FactsKind kind);
 
   Clock* const clock_;
   const uint64_t started_ms_;
   PeerRpc* rpc_ = nullptr;
-  bool stopped_ = false;
   std::array<Queue, 2> queues_;  // by kind
 };
 

@@ -12,88 +12,53 @@ constexpr uint64_t kRoundPauseNs = 150'000'000;
 }  // namespace
 
 FactSurvey::FactSurvey(Host* host, PeerRpc* rpc, Gatherer* gatherer, FactsKind kind)
-    : host_(host),
-      loop_(host->loop(0)),
-      rpc_(rpc),
-      gatherer_(gatherer),
-      kind_(kind),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
+    : JobComponent(host->loop(0)), host_(host), rpc_(rpc), gatherer_(gatherer), kind_(kind) {}
 
-void FactSurvey::request(ReadableKeys may_read, Respond respond) {
-  if (waiting_.empty()) timer_->arm(std::max(next_round_ns_, loop_->now_ns()));
-  waiting_.push_back({std::move(may_read), std::move(respond)});
+void FactSurvey::request(const ReadableKeys& may_read, const Respond& respond) {
+  scope_.spawn(rounds_.current(), [may_read, respond](const auto& outcome) {
+    const auto& [document, busiest] = *outcome;
+    respond(busiest ? with_busiest(document, *busiest, may_read) : document);
+  });
 }
 
-void FactSurvey::run() noexcept {
-  const auto done = [this](const ClusterView& view) { gathered(view); };
-  kind_ == FactsKind::traffic ? gatherer_->gather_with_usage(done) : gatherer_->gather(done);
-}
-
-void FactSurvey::gathered(const ClusterView& view) {
-  if (!timer_) return;
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host_->identity(&identity);
-  cluster_ = {identity.node_id, view, {}};
-  missing_ = 1;
-  for (const auto& [node, report] : view.reports) {
-    if (view.topology && report.highest_level >= kFactsLevel) ask(node);
+Async<FactSurvey::Outcome> FactSurvey::survey() {
+  Outcome outcome{error_document(503, "starting", "this node is shutting down", true), {}};
+  const uint64_t begin_ns = std::max(next_round_ns_, scope_.now_ns());
+  if (!co_await scope_.sleep_until(begin_ns)) co_return outcome;
+  const bool is_traffic = kind_ == FactsKind::traffic;
+  auto gathering = is_traffic ? gatherer_->gather_with_usage() : gatherer_->gather();
+  const Gatherer::View view = co_await gathering;
+  SurveyedCluster cluster{view->node_id, *view, {}};
+  std::vector<Async<RpcOutcome>> calls;
+  for (const auto& [node, report] : view->reports) {
+    if (view->topology && report.highest_level >= kFactsLevel) calls.push_back(ask(node, &cluster));
   }
-  count_reply();
-}
-
-void FactSurvey::ask(uint32_t node) {
-  const uint64_t asked_ns = host_->clock()->monotonic_ns();
-  const auto encode = [this](uint64_t id) {
-    return rpc_head(MessageType::facts_request, id) + static_cast<char>(kind_);
-  };
-  PeerRpc::Call call = rpc_->call(
-      {node, MessageType::facts_reply, loop_->now_ns() + kFactsReplyNs, encode,
-       [this, node, asked_ns](ByteView reply) { return take_reply(node, asked_ns, reply); },
-       [this](RpcFailure) { count_reply(); }});
-  if (!call) return;
-  calls_.push_back(std::move(call));
-  ++missing_;
-}
-
-bool FactSurvey::take_reply(uint32_t node, uint64_t asked_ns, ByteView reply) {
-  // In this order, a pause between the two readings widens the error bound.
-  const uint64_t local_ms = host_->clock()->wall_ms();
-  const uint64_t round_trip_ns = host_->clock()->monotonic_ns() - asked_ns;
-  SurveyedNode surveyed;
-  NodeFacts& facts = surveyed.facts;
-  if (!decode_facts(kind_, view_of(text_of(reply).substr(kRpcHeadBytes)), &facts)) return false;
-  if (node != cluster_.view.topology->own_number) {
-    surveyed.clock = estimate_clock_offset({round_trip_ns, facts.held_ns, facts.wall_ms, local_ms});
-  }
-  cluster_.nodes.emplace(node, std::move(surveyed));
-  count_reply();
-  return true;
-}
-
-void FactSurvey::count_reply() {
-  if (--missing_ != 0) return;
-  const SurveyedCluster cluster = std::exchange(cluster_, {});
-  if (kind_ == FactsKind::traffic) {
-    const Busiest busiest = busiest_of(cluster);
-    respond_to_all(stats_document(cluster), &busiest);
-  } else {
-    respond_to_all(diagnostics_document(cluster));
-  }
+  co_await when_all(std::move(calls));
+  if (scope_.stopping()) co_return outcome;
+  outcome.document = is_traffic ? stats_document(cluster) : diagnostics_document(cluster);
+  if (is_traffic) outcome.busiest = busiest_of(cluster);
   next_round_ns_ = host_->clock()->monotonic_ns() + kRoundPauseNs;
+  co_return outcome;
 }
 
-void FactSurvey::respond_to_all(const Document& document, const Busiest* busiest) {
-  calls_.clear();
-  for (const Caller& caller : std::exchange(waiting_, {})) {
-    caller.respond(busiest ? with_busiest(document, *busiest, caller.may_read) : document);
-  }
-}
-
-void FactSurvey::stop(Stopped stopped) {
-  timer_ = {};
-  respond_to_all(error_document(503, "starting", "this node is shutting down", true));
-  stopped();
+Async<RpcOutcome> FactSurvey::ask(uint32_t node, SurveyedCluster* cluster) {
+  const uint64_t asked_ns = host_->clock()->monotonic_ns();
+  const auto accept = [this, cluster, asked_ns](uint32_t from, ByteView reply) {
+    // In this order, a pause between the two readings widens the error bound.
+    const uint64_t local_ms = host_->clock()->wall_ms();
+    const uint64_t round_trip_ns = host_->clock()->monotonic_ns() - asked_ns;
+    SurveyedNode surveyed;
+    NodeFacts& facts = surveyed.facts;
+    if (!decode_facts(kind_, rpc_body(reply), &facts)) return false;
+    if (from != cluster->view.topology->own_number) {
+      surveyed.clock =
+          estimate_clock_offset({round_trip_ns, facts.held_ns, facts.wall_ms, local_ms});
+    }
+    cluster->nodes.emplace(from, std::move(surveyed));
+    return true;
+  };
+  const std::string request = rpc_head(MessageType::facts_request) + static_cast<char>(kind_);
+  return rpc_->ask_peer(&scope_, node, request, scope_.now_ns() + kFactsReplyNs, accept);
 }
 
 }  // namespace grey::kv

@@ -4,7 +4,7 @@
 #define GREY_SERVICE_KV_DIAGNOSTICS_FACT_SURVEY_H_
 
 #include <functional>
-#include <vector>
+#include <optional>
 
 #include "cluster/gatherer.h"
 #include "diagnostics/fact_documents.h"
@@ -14,7 +14,7 @@
 namespace grey::kv {
 
 // On loop 0. Callers share a round, and rounds are spaced, so more callers add no work.
-class FactSurvey final : public Component, private Task {
+class FactSurvey final : public JobComponent {
  public:
   using Respond = std::function<void(Document)>;
 
@@ -22,35 +22,23 @@ class FactSurvey final : public Component, private Task {
   FactSurvey(Host* host, PeerRpc* rpc, Gatherer* gatherer, FactsKind kind);
 
   // Calls `respond` once, within 1.5 s. The document names only keys that `may_read` accepts.
-  void request(ReadableKeys may_read, Respond respond);
-
-  void stop(Stopped stopped) override;
+  void request(const ReadableKeys& may_read, const Respond& respond);
 
  private:
-  struct Caller {
-    ReadableKeys may_read;
-    Respond respond;
+  struct Outcome {
+    Document document;
+    std::optional<Busiest> busiest;  // is added to the document for each caller
   };
 
-  void run() noexcept override;  // begins a round
-  void gathered(const ClusterView& view);
-  void ask(uint32_t node);
-  bool take_reply(uint32_t node, uint64_t asked_ns, ByteView reply);
-  void count_reply();
-  // `busiest` is added to the document, unless it is null.
-  void respond_to_all(const Document& document, const Busiest* busiest = nullptr);
+  Async<Outcome> survey();
+  Async<RpcOutcome> ask(uint32_t node, SurveyedCluster* cluster);
 
   Host* const host_;
-  Loop* const loop_;
   PeerRpc* const rpc_;
   Gatherer* const gatherer_;
   const FactsKind kind_;
-  std::vector<Caller> waiting_;  // not empty: a round is scheduled or running
+  SharedRounds<Outcome> rounds_{&scope_, [this] { return survey(); }};
   uint64_t next_round_ns_ = 0;
-  SurveyedCluster cluster_;
-  std::vector<PeerRpc::Call> calls_;
-  uint32_t missing_ = 0;
-  Ref<Timer> timer_;  // null after stop()
 };
 
 }  // namespace grey::kv

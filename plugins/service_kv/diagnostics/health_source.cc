@@ -4,6 +4,7 @@
 
 #include "grey/peer_directory.h"
 #include "request/router.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -26,65 +27,49 @@ struct SettingCollector final : SettingVisitor {
 
 HealthSource::HealthSource(RouterShared* shared, Membership* membership,
                            const LastBackup* last_backup)
-    : shared_(shared),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       host_(shared->host),
-      loop_(host_->loop(0)),
       membership_(membership),
       last_backup_(last_backup),
       inspection_(query_interface<HostInspection>(host_)),
-      syncs_(loop_->now_ns()),
-      lookups_(host_, [this] { finish_if_complete(); }),
-      mark_timer_(Ref<Timer>::adopt(loop_->make_timer(&mark_task_))),
-      limit_timer_(Ref<Timer>::adopt(loop_->make_timer(&limit_task_))) {
-  mark_timer_->arm(loop_->now_ns() + SyncWindow::kMarkIntervalNs);
+      syncs_(scope_.now_ns()),
+      lookups_(host_, [this] { progressed_.notify(); }) {
+  scope_.every(SyncWindow::kMarkIntervalNs, [this] {
+    syncs_.mark(scope_.now_ns(), sample_metrics(host_->metrics_hub()).syncs);
+  });
 }
 
-void HealthSource::mark_syncs() {
-  syncs_.mark(loop_->now_ns(), sample_metrics(host_->metrics_hub()).syncs);
-  mark_timer_->arm(loop_->now_ns() + SyncWindow::kMarkIntervalNs);
+// A hung disk can occupy all workers, so at most one count is queued.
+Async<> HealthSource::count_files() {
+  open_files_ = 0;
+  if (!inspection_ || std::exchange(counting_files_, true)) co_return;
+  uint64_t count = 0;
+  const auto work = [&] {
+    if (!inspection_->count_open_files(&count).ok()) count = 0;
+  };
+  co_await on_worker(scope_.loop(), host_->workers(), work);
+  counting_files_ = false;
+  open_files_ = count;
+  progressed_.notify();
 }
 
-void HealthSource::collect(Collected done) {
+Async<NodeFacts> HealthSource::collect() {
   std::vector<std::string> addresses;
   if (topology_) {
     for (const Member* member : topology_->members) addresses.push_back(member->raft_address);
   }
   lookups_.look_up(addresses);
-  count_files();
-  done_ = std::move(done);
-  limit_timer_->arm(loop_->now_ns() + kHealthLimitNs);
-  finish_if_complete();
-}
+  scope_.spawn(count_files());
+  const auto is_complete = [this] { return !counting_files_ && !lookups_.in_flight(); };
+  co_await scope_.wait_until(&progressed_, is_complete, scope_.now_ns() + kHealthLimitNs);
+  if (scope_.stopping()) co_return NodeFacts();
 
-// A hung disk can occupy all workers, so at most one count is queued.
-void HealthSource::count_files() {
-  open_files_ = 0;
-  if (!inspection_ || counting_files_) return;
-  counting_files_ = submit(host_->workers(), [this] {
-    uint64_t count = 0;
-    if (!inspection_->count_open_files(&count).ok()) count = 0;
-    post(loop_, [this, count] { files_counted(count); });
-  });
-}
-
-void HealthSource::files_counted(uint64_t count) {
-  counting_files_ = false;
-  open_files_ = count;
-  if (stopped_) return std::exchange(stopped_, nullptr)();
-  finish_if_complete();
-}
-
-void HealthSource::finish_if_complete() {
-  if (done_ && !counting_files_ && !lookups_.in_flight()) finish();
-}
-
-void HealthSource::finish() {
-  limit_timer_->cancel();
   MetricSample sample = sample_metrics(host_->metrics_hub());
   NodeFacts facts;
   HealthFacts& health = facts.health;
   health = std::move(sample.health);
-  health.syncs = syncs_.recent(loop_->now_ns(), sample.syncs);
+  health.syncs = syncs_.recent(scope_.now_ns(), sample.syncs);
   health.last_backup_ms = last_backup_->unix_ms();
   health.open_files = open_files_;
   health.plugins_json = host_->plugins_json();
@@ -95,7 +80,7 @@ void HealthSource::finish() {
     health.file_limit = inspection_->file_limit();
   }
   if (topology_) add_members(&health);
-  std::exchange(done_, nullptr)(std::move(facts));
+  co_return facts;
 }
 
 void HealthSource::add_members(HealthFacts* health) const {
@@ -115,14 +100,6 @@ void HealthSource::add_members(HealthFacts* health) const {
     const auto state = gossip.by_node_id.find(member->node_id);
     if (state != gossip.by_node_id.end()) link.gossip = state->second;
   }
-}
-
-void HealthSource::stop(Stopped stopped) {
-  done_ = nullptr;
-  mark_timer_ = {};
-  limit_timer_ = {};
-  if (!counting_files_) return stopped();
-  stopped_ = std::move(stopped);
 }
 
 }  // namespace grey::kv

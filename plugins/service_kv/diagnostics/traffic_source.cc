@@ -5,6 +5,7 @@
 
 #include "diagnostics/metric_sample.h"
 #include "request/router.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -26,44 +27,32 @@ LoadByGroup load_over(uint64_t window_ns, Router* router) {
 
 }  // namespace
 
-void TrafficSource::collect(Collected done) {
-  Host* host = shared_->host;
+Async<NodeFacts> collect_traffic(RouterShared* shared,
+                                 const std::vector<RequestSampler>* samplers) {
+  Host* host = shared->host;
   const uint64_t window_ns = ShardLoad::window_ns(host->loop(0)->now_ns());
   const MetricSample sample = sample_metrics(host->metrics_hub());
-  done_ = std::move(done);
-  facts_ = {};
-  facts_.traffic.latency = sample.requests.counts;
-  facts_.traffic.errors = sample.errors;
-  facts_.traffic.load_window_ms = window_ns / 1'000'000;
-  missing_loops_ = host->loop_count();
-  for (const auto& router : shared_->routers) {
-    post(router->own_loop(), [this, host, window_ns, one = router.get()] {
-      Loop* loop = one->own_loop();
-      post(host->loop(0), [this, load = load_over(window_ns, one),
-                           busiest = samplers_->at(loop->index()).busiest(loop->now_ns())] {
-        add_load(load, busiest);
-      });
-    });
+  NodeFacts facts;
+  facts.traffic.latency = sample.requests.counts;
+  facts.traffic.errors = sample.errors;
+  facts.traffic.load_window_ms = window_ns / 1'000'000;
+  const auto measure = [&](uint32_t loop) {
+    return std::pair(load_over(window_ns, shared->routers[loop].get()),
+                     samplers->at(loop).busiest(host->loop(loop)->now_ns()));
+  };
+  const auto by_loop = co_await ask_every_loop(host->loop(0), host, measure);
+  Busiest overall;
+  for (const auto& [load, busiest] : by_loop) {
+    for (const auto& [group, counts] : load) {
+      LoadCounts& sum = facts.traffic.load[group];
+      sum.reads += counts.reads;
+      sum.writes += counts.writes;
+    }
+    overall.add(busiest);
   }
-}
-
-void TrafficSource::add_load(const LoadByGroup& load, const Busiest& busiest) {
-  for (const auto& [group, counts] : load) {
-    LoadCounts& sum = facts_.traffic.load[group];
-    sum.reads += counts.reads;
-    sum.writes += counts.writes;
-  }
-  busiest_.add(busiest);
-  if (--missing_loops_ != 0 || !done_) return;
-  busiest_.trim(kMaxBusiest);
-  facts_.traffic.busiest = std::exchange(busiest_, {});
-  std::exchange(done_, nullptr)(std::move(facts_));
-}
-
-// The service destroys its components only after a round trip to every loop.
-void TrafficSource::stop(Stopped stopped) {
-  done_ = nullptr;
-  stopped();
+  overall.trim(kMaxBusiest);
+  facts.traffic.busiest = std::move(overall);
+  co_return facts;
 }
 
 }  // namespace grey::kv

@@ -2,32 +2,15 @@
 #ifndef GREY_SERVICE_KV_DIAGNOSTICS_TRAFFIC_SOURCE_H_
 #define GREY_SERVICE_KV_DIAGNOSTICS_TRAFFIC_SOURCE_H_
 
-#include "diagnostics/fact_source.h"
+#include "diagnostics/node_facts.h"
 #include "request/router_shared.h"
-#include "runtime/component.h"
+#include "runtime/async.h"
 #include "sampling/request_sampler.h"
 
 namespace grey::kv {
 
-class TrafficSource final : public Component, public FactSource {
- public:
-  TrafficSource(RouterShared* shared, const std::vector<RequestSampler>* samplers)
-      : shared_(shared), samplers_(samplers) {}
-
-  // Waits for every loop, however long that takes.
-  void collect(Collected done) override;
-  void stop(Stopped stopped) override;
-
- private:
-  void add_load(const LoadByGroup& load, const Busiest& busiest);
-
-  RouterShared* const shared_;
-  const std::vector<RequestSampler>* const samplers_;  // by loop
-  Collected done_;
-  NodeFacts facts_;
-  Busiest busiest_;
-  uint32_t missing_loops_ = 0;
-};
+// On loop 0. Waits for every loop, however long that takes. `samplers` has one per loop.
+Async<NodeFacts> collect_traffic(RouterShared* shared, const std::vector<RequestSampler>* samplers);
 
 }  // namespace grey::kv
 

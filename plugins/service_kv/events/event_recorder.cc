@@ -6,6 +6,7 @@
 #include "cluster/time_text.h"
 #include "events/control_events.h"
 #include "request/router.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -30,10 +31,10 @@ void sample_leaders(Router* router, ReplicaSample* sample) {
 }  // namespace
 
 EventRecorder::EventRecorder(RouterShared* shared)
-    : shared_(shared),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       host_(shared->host),
-      started_ms_(now_ms()),
-      timer_(Ref<Timer>::adopt(host_->loop(0)->make_timer(this))) {
+      started_ms_(now_ms()) {
   Identity own{};
   own.struct_size = sizeof(own);
   host_->identity(&own);
@@ -60,42 +61,34 @@ void EventRecorder::add_documents(AdminTable* documents) {
 }
 
 void EventRecorder::set_topology(const std::shared_ptr<const Topology>& topology) {
-  if (!timer_) return;
+  if (scope_.stopping()) return;
   const std::shared_ptr<const Topology> before = std::exchange(topology_, topology);
-  if (!before) return run();
+  if (!before) return scope_.spawn(sample_replicas());
   // Without a revision, the state is only the node's guess from its bootstrap record.
   if (before->control->revision != 0 && topology->control->revision > before->control->revision) {
     add_control_events(*before->control, *topology->control, now_ms(), &log_);
   }
 }
 
-// Each step returns to loop 0, so that none begins after stop().
-void EventRecorder::sample_loop(uint32_t index, const std::shared_ptr<ReplicaSample>& sample) {
-  if (!timer_) return;
-  if (index == shared_->routers.size()) return sampled(sample.get());
-  Router* router = shared_->routers[index].get();
-  post(router->own_loop(), [this, router, index, sample] {
-    sample_leaders(router, sample.get());
-    post(host_->loop(0), [this, index, sample] { sample_loop(index + 1, sample); });
-  });
-}
-
-void EventRecorder::sampled(ReplicaSample* sample) {
-  sample->corrupt = shared_->corrupt->groups();
-  sample->corrupt.merge(shared_->corrupt->groups(ReplicaMark::outvoted));
-  nodes_.tick(*topology_->control);
-  replicas_.add_sample(*sample, *topology_, now_ms());
-  timer_->arm(host_->loop(0)->now_ns() + kEventSamplePeriodNs);
-}
-
-void EventRecorder::set_expelled(const std::string& /*why*/) {
-  timer_ = {};
+Async<> EventRecorder::sample_replicas() {
+  while (!scope_.stopping()) {
+    ReplicaSample sample;
+    for (const auto& router : shared_->routers) {
+      const auto add_leaders = [&] { sample_leaders(router.get(), &sample); };
+      co_await on_loop(scope_.loop(), router->own_loop(), add_leaders);
+      if (scope_.stopping()) co_return;
+    }
+    sample.corrupt = shared_->corrupt->groups();
+    sample.corrupt.merge(shared_->corrupt->groups(ReplicaMark::outvoted));
+    nodes_.tick(*topology_->control);
+    replicas_.add_sample(sample, *topology_, now_ms());
+    co_await scope_.sleep(kEventSamplePeriodNs);
+  }
 }
 
 void EventRecorder::stop(Stopped stopped) {
   host_->peers()->remove_observer(host_->loop(0), this);
-  timer_ = {};
-  stopped();
+  scope_.close(std::move(stopped));
 }
 
 }  // namespace grey::kv

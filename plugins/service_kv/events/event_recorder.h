@@ -16,13 +16,13 @@
 namespace grey::kv {
 
 // On loop 0.
-class EventRecorder final : public Component, private PeerObserver, private Task {
+class EventRecorder final : public JobComponent, private PeerObserver {
  public:
   explicit EventRecorder(RouterShared* shared);
 
   void add_documents(AdminTable* documents);
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
-  void set_expelled(const std::string& why) override;
+  void set_expelled(const std::string& /*why*/) override { scope_.stop(); }
   void stop(Stopped stopped) override;
 
  private:
@@ -31,10 +31,7 @@ class EventRecorder final : public Component, private PeerObserver, private Task
     nodes_.link_down(number, reason, now_ms());
   }
   void on_self(uint32_t /*number*/) noexcept override {}
-  void run() noexcept override { sample_loop(0, std::make_shared<ReplicaSample>()); }
-  // Visits the loops in turn, beginning with `index`.
-  void sample_loop(uint32_t index, const std::shared_ptr<ReplicaSample>& sample);
-  void sampled(ReplicaSample* sample);
+  Async<> sample_replicas();
   uint64_t now_ms() const { return host_->clock()->wall_ms(); }
 
   RouterShared* const shared_;
@@ -45,7 +42,6 @@ class EventRecorder final : public Component, private PeerObserver, private Task
   EventLog log_;
   NodeEvents nodes_{&log_};
   ReplicaEvents replicas_{&log_};
-  Ref<Timer> timer_;  // null once stopped or expelled
 };
 
 }  // namespace grey::kv
