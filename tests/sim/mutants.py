@@ -128,7 +128,7 @@ SERVICE_MUTANTS = {
         "renewed.points.assign(BUG ? reader->points.end() - 1 : stored,"),
     "increment_omits_locks": ("backup/open_txns.cc", "if (!journal_revision) return;", "if (BUG) return; OLD"),
     "ages_leased_keys": ("backup/view_page.cc", "backup::kLeasedItem |", "(BUG ? 0 : backup::kLeasedItem) |"),
-    "accepts_broken_hold": ("backup/cut.cc", "operation->code == good", "(BUG && stage_ == Stage::let_go) || OLD"),
+    "accepts_broken_hold": ("backup/cut.cc", "reply->code == good", "(BUG && stage == CutStage::let_go) || OLD"),
     "probe_ignores_writes": ("backup/chain_calls.cc", "table.last_change <= point->revision", "(BUG || OLD)"),
     "recalls_no_results": ("shard/sessions.cc", "outcome->recalled = known->results;", "if (!BUG) OLD"),
     "split_commits_early": ("split/split_driver.cc", "(loader && loader->is_complete())", "(BUG || OLD)"),

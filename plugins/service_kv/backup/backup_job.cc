@@ -14,6 +14,7 @@
 namespace grey::kv {
 namespace {
 
+constexpr uint64_t kJobTickNs = 200'000'000;
 // Pages that are being read or wait for whoever takes the backup.
 constexpr size_t kPartsAhead = 8;
 constexpr uint64_t kLargePartBytes = 1 << 20;  // of a page with one large value
@@ -42,40 +43,57 @@ Identity identity_of_node(Host* host) {
 
 BackupJob::BackupJob(Host* host, Router* router, PeerRpc* rpc, BackupHost* backups,
                      std::shared_ptr<const Topology> topology, Deliver deliver, Ended ended)
-    : host_(host),
+    : scope_(host->loop(0)),
+      started_ns_(scope_.now_ns()),
+      host_(host),
       router_(router),
       rpc_(rpc),
       backups_(backups),
       topology_(std::move(topology)),
       deliver_(std::move(deliver)),
-      ended_(std::move(ended)),
-      hold_ns_(kFirstHoldNs) {}
+      ended_(std::move(ended)) {}
 
-void BackupJob::start(const BackupRequest& request) {
+// A step that fails calls end(), which also interrupts all waits.
+Async<> BackupJob::run(BackupRequest request) {
   request_ = request;
-  started_ns_ = host_->loop(0)->now_ns();
-  if (request.chain) return start_link(*request.chain);
-  if (request.consistency != KvConsistency::stale) return make_cut();
-  fence_ = new_fence_id(host_->random());
-  survey_.emplace(topology_, started_ns_);
-  survey();
+  if (request.chain) co_await prepare_link(*request.chain);
+  const bool is_stale = !request.chain && request.consistency == KvConsistency::stale;
+  if (is_stale) {
+    fence_ = new_fence_id(host_->random());
+  } else if (!co_await cut_shards()) {
+    co_return;
+  }
+  scope_.every(kLeasePeriodNs, [this] { backups_->lease(fence_, FrozenViews::kLeaseNs); });
+  if (is_stale) co_await survey_replicas();
+  for (Shard& shard : shards_) {
+    // This node's replica first, since that costs no network.
+    const auto own = std::ranges::find(shard.nodes, topology_->own_number);
+    if (own != shard.nodes.end()) std::rotate(shard.nodes.begin(), own, own + 1);
+  }
+  // Every data directory has the level before any node uses it. The control state here may lag.
+  if (!over() && identity_of_node(host_).level >= kTxnLevel) co_await list_txns();
+  if (!over()) co_await write_file();
+  backups_->lease(fence_, 0);
+  co_await scope_.join();
 }
 
-void BackupJob::start_link(const KvChainRequest& request) {
-  const ChainOutcome checked = check_chain_request(request, *router_->current_topology()->control);
-  if (checked.code != KvCode::ok) return end(checked.code, checked.message);
-  hold_ns_ = request.max_pause_ms * kNsPerMs;
-  if (request.verb == KvChainVerb::base) return make_cut();
-  marked_rules_ = backups_->access_rules();
-  mark_ = journal_mark_of(request, marked_rules_);
-  if (request.verb == KvChainVerb::start) return make_cut();
-  cutting_ = true;
+// What has failed is tried again at the next tick.
+uint64_t BackupJob::next_tick_ns() const {
+  const uint64_t now_ns = scope_.now_ns();
+  return now_ns + kJobTickNs - (now_ns - started_ns_) % kJobTickNs;
+}
+
+// Ends the job if the request needs no cut.
+Async<> BackupJob::prepare_link(KvChainRequest request) {
+  ChainOutcome outcome = check_chain_request(request, *router_->current_topology()->control);
   const bool closes = request.verb == KvChainVerb::close;
-  const auto asked = [self = shared_from_this(), closes](const ChainOutcome& outcome) {
-    const bool ends = self->over_ || closes || outcome.code != KvCode::ok || outcome.unchanged;
-    ends ? self->end(outcome.code, outcome.message) : self->make_cut();
-  };
-  closes ? close_chain(router_, mark_->reader, asked) : probe_chain(router_, *mark_, asked);
+  if (outcome.code == KvCode::ok && request.verb != KvChainVerb::base) {
+    marked_rules_ = backups_->access_rules();
+    const JournalMark& mark = mark_.emplace(journal_mark_of(request, marked_rules_));
+    if (closes) outcome = co_await close_chain(router_, mark.reader);
+    if (request.verb == KvChainVerb::advance) outcome = co_await probe_chain(router_, mark);
+  }
+  if (closes || outcome.code != KvCode::ok || outcome.unchanged) end(outcome.code, outcome.message);
 }
 
 PageForm BackupJob::form() const {
@@ -83,22 +101,28 @@ PageForm BackupJob::form() const {
   return request_.chain ? PageForm::base : PageForm::backup;
 }
 
-void BackupJob::make_cut() {
-  cutting_ = true;
-  const auto made = [self = shared_from_this()](const CutResult& cut) {
-    self->cutting_ = false;
-    if (!self->over_) return self->cut_made(cut);
-    self->backups_->lease(cut.id, 0);
-  };
-  Cut::make(router_, host_->random(), hold_ns_, mark_, made);
+// A failed cut is repeated: the cluster may be slow, or choosing a leader. False: the job is over.
+Async<bool> BackupJob::cut_shards() {
+  uint64_t hold_ns = request_.chain ? request_.chain->max_pause_ms * kNsPerMs : kFirstHoldNs;
+  while (!over()) {
+    const CutResult cut = co_await make_cut(router_, hold_ns, mark_);
+    heading_.held_us += cut.held_us;
+    if (cut.code == KvCode::ok && !over()) {
+      use_cut(cut);
+      co_return true;
+    }
+    backups_->lease(cut.id, 0);
+    cut_failed(cut, hold_ns);
+    if (cut.held_us != 0 && !request_.chain) hold_ns = std::min(2 * hold_ns, kLongestHoldNs);
+    co_await scope_.sleep_until(next_tick_ns());
+  }
+  co_return false;
 }
 
-// After one that failed tick() makes the next: the cluster may be slow, or choosing a leader.
-void BackupJob::cut_failed(const CutResult& cut) {
-  backups_->lease(cut.id, 0);
-  held_before_us_ += cut.held_us;
-  const bool late = host_->loop(0)->now_ns() - started_ns_ > kCutNs;
-  const bool may_pause = held_before_us_ * 1000 < kSplitHolds * hold_ns_;
+// Ends the job, unless another cut is worth trying.
+void BackupJob::cut_failed(const CutResult& cut, uint64_t hold_ns) {
+  const bool late = scope_.now_ns() - started_ns_ > kCutNs;
+  const bool may_pause = heading_.held_us * 1000 < kSplitHolds * hold_ns;
   if (cut.met_split && mark_ && !late && may_pause) return;
   // Restore points are frequent, so otherwise the client's next attempt is soon enough.
   if (mark_) {
@@ -107,7 +131,6 @@ void BackupJob::cut_failed(const CutResult& cut) {
                "cannot make a restore point: " +
                    (broke ? "not all shards paused within the allowed time" : cut.message));
   }
-  if (cut.held_us != 0 && !request_.chain) hold_ns_ = std::min(2 * hold_ns_, kLongestHoldNs);
   if (!late && cut.code != KvCode::starting) return;
   std::string why = "cannot take a consistent backup: " + cut.message;
   if (cut.code != KvCode::starting) {
@@ -118,10 +141,8 @@ void BackupJob::cut_failed(const CutResult& cut) {
   end(cut.code, why);
 }
 
-void BackupJob::cut_made(const CutResult& cut) {
-  if (cut.code != KvCode::ok) return cut_failed(cut);
+void BackupJob::use_cut(const CutResult& cut) {
   fence_ = cut.id;
-  leased_ns_ = host_->loop(0)->now_ns();
   topology_ = cut.topology;
   const ShardMap& map = topology_->map;
   for (const uint32_t group : map.live()) {
@@ -137,203 +158,192 @@ void BackupJob::cut_made(const CutResult& cut) {
     // While the shard moves, these may hold its only intact replica.
     nodes.insert(nodes.end(), target.former.begin(), target.former.end());
   }
-  backup::Heading heading;
-  heading.taken_ms = host_->clock()->wall_ms();  // listing the locks can take seconds
-  heading.highest_index = cut.highest_index;
-  heading.held_us = held_before_us_ + cut.held_us;
+  heading_.taken_ms = host_->clock()->wall_ms();  // listing the locks can take seconds
+  heading_.highest_index = cut.highest_index;
   if (request_.chain) {
-    heading.link = {!mark_, mark_ ? mark_->after : kNoJournalId,
-                    std::vector<backup::LinkShard>(shards_.size())};
+    heading_.link = {!mark_, mark_ ? mark_->after : kNoJournalId,
+                     std::vector<backup::LinkShard>(shards_.size())};
   }
   if (is_full()) {
-    log_line(host_, LogLevel::info, "backup started; writes were paused for ", heading.held_us,
+    log_line(host_, LogLevel::info, "backup started; writes were paused for ", heading_.held_us,
              " us");
   }
-  begin_reading(std::move(heading));
 }
 
-void BackupJob::survey() {
-  const std::vector<uint32_t> pending = survey_->pending(host_->loop(0)->now_ns());
-  for (const uint32_t node : pending) {
-    if (backups_->ask_offer(node, fence_)) survey_->reached(node);
+Async<> BackupJob::survey_replicas() {
+  StaleSurvey& survey = survey_.emplace(topology_, started_ns_);
+  while (!survey.pending(scope_.now_ns()).empty()) {
+    for (const uint32_t node : survey.pending(scope_.now_ns())) {
+      if (backups_->ask_offer(node, fence_)) survey.reached(node);
+    }
+    const bool goes_on = co_await scope_.sleep_until(next_tick_ns());
+    if (!goes_on) co_return;
   }
-  if (!pending.empty()) return;
-  stale_plan_ = survey_->plan();
+  stale_plan_ = survey.plan();
   StalePlan& plan = stale_plan_;
-  if (!plan.error.empty())
-    return end(KvCode::no_quorum, "cannot take a stale backup: " + plan.error);
+  if (!plan.error.empty()) {
+    co_return end(KvCode::no_quorum, "cannot take a stale backup: " + plan.error);
+  }
+  uint32_t next_slot = 0;
   for (const StalePiece& piece : plan.pieces) {
+    assert(piece.slots.begin == next_slot && "a file numbers its shards in order of their slots");
+    next_slot = piece.slots.end;
     Shard& shard = shards_.emplace_back();
     shard.group = piece.group;
     if (!piece.is_whole) shard.slots = piece.slots;
     shard.nodes = piece.nodes;
   }
-  backup::Heading heading;
-  heading.highest_index = plan.highest_revision;
-  heading.stale = std::move(plan.staleness);
+  assert(next_slot == kSlots && "every slot is in one piece");
+  heading_.highest_index = plan.highest_revision;
+  heading_.stale = std::move(plan.staleness);
   log_line(host_, LogLevel::info, "stale backup started");
-  begin_reading(std::move(heading));
 }
 
 void BackupJob::offered(uint32_t node, const StaleOffer& offer) {
-  if (survey_ && offer.backup == fence_) survey_->offered(node, offer, host_->loop(0)->now_ns());
+  if (survey_ && offer.backup == fence_) survey_->offered(node, offer, scope_.now_ns());
 }
 
-void BackupJob::begin_reading(backup::Heading heading) {
-  reading_ = true;
-  for (Shard& shard : shards_) {
-    // This node's replica first, since that costs no network.
-    const auto own = std::ranges::find(shard.nodes, topology_->own_number);
-    if (own != shard.nodes.end()) std::rotate(shard.nodes.begin(), own, own + 1);
-    shard.listed = heading.stale && shard.nodes.empty();
+Async<> BackupJob::list_txns() {
+  for (Shard& shard : shards_) shard.done = heading_.stale && shard.nodes.empty();
+  co_await read_shards(Pass::listings);
+  if (over() || !heading_.stale) co_return;
+  const auto is_inherited = [this](uint32_t group) {
+    return stale_plan_.has_heirs_of(group, topology_->map);
+  };
+  for (const PartialTxn& txn : txns_.maybe_partial(is_inherited)) {
+    if (++heading_.stale->partial_count > backup::kListedTransactions) continue;
+    heading_.stale->partial.push_back({txn.id.text(), txn.group - group_of_shard(0), txn.key});
   }
-  // Every data directory has the level before any node uses it. The control state here may lag.
-  if (identity_of_node(host_).level < kTxnLevel || std::ranges::all_of(shards_, &Shard::listed)) {
-    return begin_file(std::move(heading));
-  }
-  pending_heading_ = std::move(heading);
-  ask_more();
 }
 
-// False: the job has ended, or asks another replica.
-bool BackupJob::take_link_listing_of(uint32_t shard, ByteView* listing) {
-  LinkListing journal;
-  if (!take_link_listing(listing, &journal) || !pending_heading_ || !pending_heading_->link) {
-    failed(shard, ViewPageStatus::failed);
-    return false;
+Async<> BackupJob::write_file() {
+  assert(asked_ == 0 && ready_.empty() &&
+         "the heading follows all listings, and precedes all parts");
+  complete_heading();
+  ready_.push_back(writer_.begin(heading_));
+  for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
+    Shard& each = shards_[shard];
+    each.done = false;
+    const bool is_idle = each.unchanged && txns_.committed_in(each.group).empty();
+    if (is_idle || (heading_.stale && each.nodes.empty())) finish_shard(shard);
   }
-  const uint32_t group = shards_[shard].group;
-  pending_heading_->link->shards[shard] = {journal.after, 0, journal.time,
-                                           topology_->map.slots(group).begin};
-  if (!mark_) return true;
-  shards_[shard].after = journal_key_after(journal.after);
-  shards_[shard].unchanged = !journal.changed;
-  if (journal.is_point) return true;
-  const ChainOutcome missing = missing_point(*mark_, shard_of_group(group));
-  end(missing.code, missing.message);
-  return false;
+  co_await read_shards(Pass::keys);
+  if (over()) co_return;
+  assert(asked_ == 0 && !ready_.empty() && "the file's end follows the end of its last shard");
+  ready_.back() += writer_.end(totals_);
+  // The backup is complete when the client asks for more after the last piece.
+  while (!over() && !(wanted_ && ready_.empty())) {
+    deliver();
+    co_await scope_.wait(&progress_);
+  }
+  end(KvCode::ok, "complete");
 }
 
-void BackupJob::listed(uint32_t shard, const ViewPage& page) {
-  ByteView listing = view_of(page.part);
-  if (request_.chain && !take_link_listing_of(shard, &listing)) return;
-  if (!txns_.add(shards_[shard].group, listing)) return failed(shard, ViewPageStatus::failed);
-  shards_[shard].listed = true;
-  shards_[shard].failing_since_ns = 0;
-  if (!pending_heading_ || !std::ranges::all_of(shards_, &Shard::listed)) return;
-  backup::Heading heading = std::move(*pending_heading_);
-  pending_heading_.reset();
-  if (heading.stale) {
-    const auto is_inherited = [this](uint32_t group) {
-      return stale_plan_.has_heirs_of(group, topology_->map);
-    };
-    for (const PartialTxn& txn : txns_.maybe_partial(is_inherited)) {
-      if (++heading.stale->partial_count > backup::kListedTransactions) continue;
-      heading.stale->partial.push_back({txn.id.text(), txn.group - group_of_shard(0), txn.key});
-    }
-  }
-  begin_file(std::move(heading));
-}
-
-void BackupJob::begin_file(backup::Heading heading) {
+void BackupJob::complete_heading() {
+  assert(!(heading_.stale && heading_.link) && "a restore point is a cut");
+  assert(!heading_.stale || heading_.stale->shards.size() == shards_.size());
+  assert(!heading_.link || heading_.link->shards.size() == shards_.size());
   const Identity identity = identity_of_node(host_);
   const ClusterSettings& settings = topology_->record.settings;
-  heading.id = fence_;
-  heading.cluster_id = topology_->record.cluster_id;
-  if (heading.stale) heading.taken_ms = host_->clock()->wall_ms();
-  heading.highest_index = revision_bound(*topology_, heading, !heading.stale);
-  heading.version = identity.version;
-  heading.shards = static_cast<uint32_t>(shards_.size());
-  heading.replication_factor = settings.replication_factor;
-  heading.write_quorum = settings.write_quorum;
-  heading.read_quorum = settings.read_quorum;
-  heading.access_rules = mark_ ? marked_rules_ : backups_->access_rules();
-  for (uint32_t shard = 0; heading.link && shard < shards_.size(); ++shard) {
-    heading.link->shards[shard].through = txns_.position_of(shards_[shard].group);
+  heading_.id = fence_;
+  heading_.cluster_id = topology_->record.cluster_id;
+  if (heading_.stale) heading_.taken_ms = host_->clock()->wall_ms();
+  heading_.highest_index = revision_bound(*topology_, heading_, !heading_.stale);
+  heading_.version = identity.version;
+  heading_.shards = static_cast<uint32_t>(shards_.size());
+  heading_.replication_factor = settings.replication_factor;
+  heading_.write_quorum = settings.write_quorum;
+  heading_.read_quorum = settings.read_quorum;
+  heading_.access_rules = mark_ ? marked_rules_ : backups_->access_rules();
+  for (uint32_t shard = 0; heading_.link && shard < shards_.size(); ++shard) {
+    heading_.link->shards[shard].through = txns_.position_of(shards_[shard].group);
   }
-  put(writer_.begin(heading));
-  for (uint32_t shard = 0; shard < shards_.size(); ++shard) {
-    const Shard& each = shards_[shard];
-    const bool is_idle = each.unchanged && txns_.committed_in(each.group).empty();
-    if (is_idle || (heading.stale && each.nodes.empty())) finish_shard(shard);
-  }
-  ask_more();
 }
 
 void BackupJob::next() {
   wanted_ = true;
-  deliver();
-  ask_more();
-}
-
-void BackupJob::put(std::string bytes) {
-  ready_.push_back(StringOwner::wrap(std::move(bytes)));
-  deliver();
+  progress_.notify();
 }
 
 void BackupJob::deliver() {
-  if (!wanted_ || over_) return;
-  if (!ready_.empty()) {
-    wanted_ = false;
-    const Buffer piece = std::move(ready_.front());
-    ready_.pop_front();
-    deliver_(piece);
-  } else if (complete_) {
-    end(KvCode::ok, "complete");
+  if (ready_.empty() || !std::exchange(wanted_, false)) return;
+  deliver_(StringOwner::wrap(std::move(ready_.front())));
+  ready_.pop_front();
+}
+
+// Keeps the window of pages full, from the lowest shards, until all are done or the job is over.
+Async<> BackupJob::read_shards(Pass pass) {
+  uint32_t first_open = 0;
+  while (!over()) {
+    while (first_open < shards_.size() && shards_[first_open].done) ++first_open;
+    if (first_open == shards_.size()) break;
+    deliver();
+    const size_t window = pass == Pass::listings ? kPartsAhead : window_;
+    for (uint32_t shard = first_open; shard < shards_.size(); ++shard) {
+      if (over() || asked_ + ready_.size() >= window) break;
+      const Shard& each = shards_[shard];
+      if (each.done || each.asked || each.not_before_ns > scope_.now_ns()) continue;
+      scope_.spawn(read_page(pass, shard));
+    }
+    co_await scope_.wait(&progress_, next_tick_ns());
   }
 }
 
-void BackupJob::ask_more() {
-  if (!reading_ || over_ || complete_) return;
-  const uint64_t now_ns = host_->loop(0)->now_ns();
-  for (uint32_t shard = first_open_; shard < shards_.size(); ++shard) {
-    if (asked_ + ready_.size() >= (pending_heading_ ? kPartsAhead : window_)) return;
-    const Shard& each = shards_[shard];
-    const bool wanted = pending_heading_ ? !each.listed : !each.done;
-    if (wanted && !each.call && each.not_before_ns <= now_ns) ask(shard);
-    if (over_) return;
-  }
-}
-
-void BackupJob::ask(uint32_t shard) {
+Async<> BackupJob::read_page(Pass pass, uint32_t shard) {
   Shard& each = shards_[shard];
-  const uint64_t now_ns = host_->loop(0)->now_ns();
+  const uint64_t now_ns = scope_.now_ns();
   if (each.failing_since_ns != 0 && now_ns > each.failed_ns + kRetryGapNs) {
     each.failing_since_ns += now_ns - each.failed_ns - kRetryGapNs;
   }
-  const auto encode = [&](uint64_t id) {
-    return encode_view_page_request({id, fence_, each.group, each.after,
-                                     pending_heading_.has_value(), txns_.committed_in(each.group),
-                                     form(), each.slots});
-  };
-  const auto replied = [this, shard](ByteView reply) {
+  const uint32_t node = each.nodes[each.replica % each.nodes.size()];
+  const std::string request =
+      encode_view_page_request({0, fence_, each.group, each.after, pass == Pass::listings,
+                                txns_.committed_in(each.group), form(), each.slots});
+  ViewPage page;
+  const auto accept = [&page](uint32_t, ByteView reply) {
     uint64_t id = 0;
-    ViewPage received;
-    if (!decode_view_page_reply(reply, &id, &received)) return false;
-    page(shard, std::move(received));
-    return true;
+    return decode_view_page_reply(reply, &id, &page);
   };
-  const auto lost = [this, shard](RpcFailure) {
-    page(shard, {ViewPageStatus::missing, false, {}, {}});
-  };
-  each.call = rpc_->call({each.nodes[each.replica % each.nodes.size()],
-                          MessageType::view_page_reply, now_ns + kAnswerNs, encode, replied, lost});
-  if (!each.call) return failed(shard, ViewPageStatus::missing);
+  each.asked = true;
   ++asked_;
-}
-
-void BackupJob::page(uint32_t shard, ViewPage page) {
-  shards_[shard].call = nullptr;
+  const RpcOutcome outcome =
+      co_await rpc_->ask_peer(&scope_, node, request, now_ns + kAnswerNs, accept);
+  each.asked = false;
   --asked_;
-  if (page.status == ViewPageStatus::ok) {
-    pending_heading_ ? listed(shard, page) : take(shard, std::move(page));
-  } else {
+  if (over()) co_return;
+  if (outcome != RpcOutcome::replied) page.status = ViewPageStatus::missing;
+  if (page.status != ViewPageStatus::ok) {
     failed(shard, page.status);
+  } else if (pass == Pass::listings) {
+    take_listing(shard, view_of(page.part));
+  } else {
+    take_keys(shard, std::move(page));
   }
-  ask_more();
+  progress_.notify();
 }
 
-void BackupJob::take(uint32_t shard, ViewPage page) {
+void BackupJob::take_listing(uint32_t shard, ByteView listing) {
+  Shard& each = shards_[shard];
+  LinkListing journal;
+  if (heading_.link) {
+    if (!take_link_listing(&listing, &journal)) return failed(shard, ViewPageStatus::failed);
+    heading_.link->shards[shard] = {journal.after, 0, journal.time,
+                                    topology_->map.slots(each.group).begin};
+  }
+  if (mark_) {
+    if (!journal.is_point) {
+      const ChainOutcome missing = missing_point(*mark_, shard_of_group(each.group));
+      return end(missing.code, missing.message);
+    }
+    each.after = journal_key_after(journal.after);
+    each.unchanged = !journal.changed;
+  }
+  if (!txns_.add(each.group, listing)) return failed(shard, ViewPageStatus::failed);
+  each.done = true;
+  each.failing_since_ns = 0;
+}
+
+void BackupJob::take_keys(uint32_t shard, ViewPage page) {
   Shard& each = shards_[shard];
   each.failing_since_ns = 0;
   window_ = std::min(window_ + 1, kPartsAhead);
@@ -348,9 +358,7 @@ void BackupJob::take(uint32_t shard, ViewPage page) {
     if (totals.bytes > kLargePartBytes) window_ = 2;
     each.totals.items += totals.items;
     each.totals.bytes += totals.bytes;
-    std::string piece = writer_.part(view_of(page.part));
-    piece += page.part;
-    put(std::move(piece));
+    ready_.push_back(writer_.part(view_of(page.part)) + page.part);
   }
   each.after = std::move(page.last);
   if (!page.more) finish_shard(shard);
@@ -358,21 +366,18 @@ void BackupJob::take(uint32_t shard, ViewPage page) {
 
 void BackupJob::finish_shard(uint32_t shard) {
   Shard& ended = shards_[shard];
+  assert(!ended.done && !ended.asked && "a shard ends once, after its last part");
   ended.done = true;
   totals_.items += ended.totals.items;
   totals_.bytes += ended.totals.bytes;
-  while (first_open_ < shards_.size() && shards_[first_open_].done) ++first_open_;
-  std::string bytes = writer_.end_of_shard(shard, ended.totals);
-  complete_ = first_open_ == shards_.size();
-  if (complete_) bytes += writer_.end(totals_);
-  put(std::move(bytes));
+  ready_.push_back(writer_.end_of_shard(shard, ended.totals));
 }
 
 // The next replica is asked, after a pause when all have been: the state behind a fence is the same
 // everywhere, so another one goes on where this one stopped.
 void BackupJob::failed(uint32_t shard, ViewPageStatus status) {
   Shard& each = shards_[shard];
-  const uint64_t now_ns = host_->loop(0)->now_ns();
+  const uint64_t now_ns = scope_.now_ns();
   each.failed_ns = now_ns;
   if (each.failing_since_ns == 0) each.failing_since_ns = now_ns;
   if (now_ns - each.failing_since_ns > kGiveUpNs) {
@@ -393,28 +398,10 @@ void BackupJob::failed(uint32_t shard, ViewPageStatus status) {
   }
 }
 
-void BackupJob::tick() {
-  if (over_) return;
-  if (!reading_ && !survey_) {
-    if (!cutting_) make_cut();
-    return;
-  }
-  const uint64_t now_ns = host_->loop(0)->now_ns();
-  if (now_ns - leased_ns_ >= kLeasePeriodNs) {
-    leased_ns_ = now_ns;
-    backups_->lease(fence_, FrozenViews::kLeaseNs);
-  }
-  if (!reading_) return survey();
-  ask_more();
-}
-
 void BackupJob::end(KvCode code, const std::string& why) {
-  if (over_) return;
-  over_ = true;
-  ready_.clear();
-  for (Shard& shard : shards_) shard.call = nullptr;
-  if (reading_ || survey_) backups_->lease(fence_, 0);
+  if (over()) return;
   ended_(code, why);
+  scope_.stop();  // last, because run() may return, and its caller then destroys the job
 }
 
 }  // namespace grey::kv

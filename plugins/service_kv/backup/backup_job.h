@@ -37,7 +37,7 @@ class BackupHost {
 };
 
 // On loop 0.
-class BackupJob final : public std::enable_shared_from_this<BackupJob> {
+class BackupJob {
  public:
   using Deliver = std::function<void(Buffer piece)>;
   using Ended = std::function<void(KvCode code, std::string message)>;
@@ -46,17 +46,19 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   BackupJob(Host* host, Router* router, PeerRpc* rpc, BackupHost* backups,
             std::shared_ptr<const Topology> topology, Deliver deliver, Ended ended);
 
-  void start(const BackupRequest& request);
+  // May return inside next() or end().
+  Async<> run(BackupRequest request);
   void next();
   void offered(uint32_t node, const StaleOffer& offer);
-  // About once a second: asks again what failed, and keeps the views.
-  void tick();
   // Ends it and calls `ended`, unless it is over already.
   void end(KvCode code, const std::string& why);
-  bool over() const { return over_; }
+  bool over() const { return scope_.stopping(); }
   bool is_full() const { return request_.is_full(); }
 
  private:
+  // The open transactions of all shards are listed before any keys are read.
+  enum class Pass { listings, keys };
+
   // Of the file, which numbers them by position.
   struct Shard {
     uint32_t group = 0;
@@ -65,34 +67,34 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
     backup::Totals totals;        // so far
     std::vector<uint32_t> nodes;  // that have its view
     size_t replica = 0;           // that is asked, in the order of `nodes`
-    PeerRpc::Call call;           // for the next page
+    bool asked = false;           // for the next page
     uint64_t failing_since_ns = 0;  // 0: it is not
     uint64_t failed_ns = 0;         // most recently
     uint64_t not_before_ns = 0;
-    bool listed = false;  // its open transactions are known
     bool unchanged = false;  // of an increment: its journal has nothing new
-    bool done = false;
+    bool done = false;       // with the current pass
   };
 
-  void start_link(const KvChainRequest& request);
+  uint64_t next_tick_ns() const;
   PageForm form() const;
-  void make_cut();
-  void cut_made(const CutResult& cut);
-  void cut_failed(const CutResult& cut);
-  void survey();
-  void begin_reading(backup::Heading heading);
-  void listed(uint32_t shard, const ViewPage& page);
-  bool take_link_listing_of(uint32_t shard, ByteView* listing);
-  void begin_file(backup::Heading heading);
-  void ask_more();
-  void ask(uint32_t shard);
-  void page(uint32_t shard, ViewPage page);
-  void take(uint32_t shard, ViewPage page);
+  Async<> prepare_link(KvChainRequest request);
+  Async<bool> cut_shards();
+  void cut_failed(const CutResult& cut, uint64_t hold_ns);
+  void use_cut(const CutResult& cut);
+  Async<> survey_replicas();
+  Async<> list_txns();
+  Async<> write_file();
+  void complete_heading();
+  Async<> read_shards(Pass pass);
+  Async<> read_page(Pass pass, uint32_t shard);
+  void take_listing(uint32_t shard, ByteView listing);
+  void take_keys(uint32_t shard, ViewPage page);
   void failed(uint32_t shard, ViewPageStatus status);
   void finish_shard(uint32_t shard);
-  void put(std::string bytes);
   void deliver();
 
+  Scope scope_;
+  const uint64_t started_ns_;
   Host* host_;
   Router* router_;
   PeerRpc* rpc_;
@@ -106,25 +108,16 @@ class BackupJob final : public std::enable_shared_from_this<BackupJob> {
   FenceId fence_{};
   std::optional<StaleSurvey> survey_;  // of a stale backup
   StalePlan stale_plan_;
-  // Set while the open transactions are listed, which precedes the file.
-  std::optional<backup::Heading> pending_heading_;
+  backup::Heading heading_;
   OpenTxns txns_;
   backup::Writer writer_;
   std::vector<Shard> shards_;
-  uint32_t first_open_ = 0;  // all shards before it are done
   uint32_t asked_ = 0;       // pages
   size_t window_ = 2;        // the limit on pages read ahead, which grows while they are small
   backup::Totals totals_;
-  std::deque<Buffer> ready_;
-  uint64_t leased_ns_ = 0;
-  uint64_t started_ns_ = 0;
-  uint64_t hold_ns_;
-  uint64_t held_before_us_ = 0;  // by cuts that failed
-  bool cutting_ = false;
-  bool reading_ = false;  // the views are chosen
-  bool wanted_ = false;   // a piece
-  bool complete_ = false;
-  bool over_ = false;
+  std::deque<std::string> ready_;
+  bool wanted_ = false;  // a piece
+  Signal progress_;      // a page has arrived or failed, or a piece is wanted
 };
 
 }  // namespace grey::kv

@@ -11,11 +11,11 @@
 #include "grey/peers.h"
 #include "layout/message.h"
 #include "layout/placement.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
 
-constexpr uint64_t kJobTickNs = 200'000'000;
 // Each holds some MiB and reads all that there is.
 constexpr int kMostBackups = 2;
 constexpr int kMostIncrements = kMaxJournalReaders;
@@ -27,7 +27,7 @@ struct Backups::Line {
   Loop* loop;
   const BackupRequest request;
   KvBackupSink* sink;              // on `loop`; null: it wants to hear nothing any more
-  std::shared_ptr<BackupJob> job;  // on loop 0
+  BackupJob* job;                  // on loop 0, while it runs
 };
 
 class Backups::Handle final : public Implements<KvBackup> {
@@ -44,9 +44,8 @@ class Backups::Handle final : public Implements<KvBackup> {
   ~Handle() override {
     line_->sink = nullptr;
     post(home_, [line = line_] {
-      if (const auto job = std::exchange(line->job, nullptr)) {
-        job->end(KvCode::unknown_outcome, "the client disconnected or stopped reading");
-      }
+      if (!line->job) return;
+      line->job->end(KvCode::unknown_outcome, "the client disconnected or stopped reading");
     });
   }
 
@@ -55,14 +54,13 @@ class Backups::Handle final : public Implements<KvBackup> {
 };
 
 Backups::Backups(RouterShared* shared, LastBackup* last_backup)
-    : shared_(shared),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       last_backup_(last_backup),
       host_(shared->host),
-      loop_(host_->loop(0)),
       views_(host_, shared->consensus),
-      stale_views_(shared, &views_),
-      journal_guard_(shared),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
+      stale_views_(&scope_, shared, &views_),
+      journal_guard_(&scope_, shared) {
   const auto make = [this](MetricKind kind, const char* name, const char* help,
                            const char* labels) {
     return Ref<Instrument>::adopt(host_->meter()->instrument(kind, name, help, labels, nullptr, 0));
@@ -82,40 +80,40 @@ void Backups::set_topology(const std::shared_ptr<const Topology>& topology) {
 // A restore that did not know which node this is has left the data of all shards.
 void Backups::forget_restore() {
   RestoredFile file;
-  if (!load_restored_file(host_->files(), &file).ok()) return;
+  if (scope_.stopping() || !load_restored_file(host_->files(), &file).ok()) return;
   if (file.number == 0) {
     for (uint32_t group = group_of_shard(0); group <= topology_->record.settings.shards; ++group) {
-      if (shared_->consensus->replica_of(group, nullptr) != 0) continue;
-      ++under_way_;
-      shared_->storage->submit_drop(loop_, group, completion([this](Status) { let_go(); }));
+      if (shared_->consensus->replica_of(group, nullptr) == 0) scope_.spawn(drop_partition(group));
     }
   }
   (void)remove_restored_file(host_->files());  // else it is done again with the next start
 }
 
-void Backups::let_go() {
-  if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, [] {})();
+Async<> Backups::drop_partition(uint32_t group) {
+  Awaited<Status> dropped;
+  shared_->storage->submit_drop(scope_.loop(), group, completion(dropped.callback()));
+  co_await dropped;
 }
 
 KvBackup* Backups::open(Loop* loop, const BackupRequest& request, KvBackupSink* sink) {
   auto line = std::make_shared<Line>(Line{loop, request, sink, nullptr});
-  post(loop_, [this, line] { begin(line); });
-  return new Handle(loop_, std::move(line));
+  post(scope_.loop(), [this, line] { scope_.spawn(run_backup(line)); });
+  return new Handle(scope_.loop(), std::move(line));
 }
 
-void Backups::begin(const std::shared_ptr<Line>& line) {
+Async<> Backups::run_backup(std::shared_ptr<Line> line) {
   const BackupRequest& request = line->request;
   // A stale backup finds the replicas by asking all members.
   const bool ready =
       topology_ && (request.consistency == KvConsistency::stale || topology_->knows_placement());
-  if (!ready || stop_done_ || shared_->draining.load()) {
-    return ended(line, KvCode::starting, usual_message(KvCode::starting));
+  if (!ready || scope_.stopping() || shared_->draining.load()) {
+    co_return ended(line, KvCode::starting, usual_message(KvCode::starting));
   }
   const bool is_full = request.is_full();
   const auto competes = [&](const auto& job) { return !job->over() && job->is_full() == is_full; };
   if (std::ranges::count_if(jobs_, competes) >= (is_full ? kMostBackups : kMostIncrements)) {
-    return ended(line, KvCode::busy,
-                 "too many backups in progress on this node; retry later or use another node");
+    co_return ended(line, KvCode::busy,
+                    "too many backups in progress on this node; retry later or use another node");
   }
   const auto deliver = [line](const Buffer& piece) {
     post(line->loop, [line, piece] {
@@ -123,16 +121,17 @@ void Backups::begin(const std::shared_ptr<Line>& line) {
       if (line->sink) line->sink->piece(&bytes);
     });
   };
-  line->job = std::make_shared<BackupJob>(
-      host_, shared_->routers[0].get(), shared_->rpc, static_cast<BackupHost*>(this), topology_,
-      deliver, [this, line](KvCode code, std::string why) { ended(line, code, std::move(why)); });
-  jobs_.push_back(line->job);
-  if (jobs_.size() == 1) timer_->arm(loop_->now_ns() + kJobTickNs);
-  jobs_.back()->start(request);
+  const auto report = [&](KvCode code, std::string why) { ended(line, code, std::move(why)); };
+  BackupJob job(host_, shared_->routers[0].get(), shared_->rpc, this, topology_, deliver, report);
+  line->job = &job;
+  jobs_.push_back(&job);
+  co_await job.run(request);
+  assert(job.over() && "the client is told how its backup has ended");
+  std::erase(jobs_, &job);
+  line->job = nullptr;
 }
 
 void Backups::ended(const std::shared_ptr<Line>& line, KvCode code, std::string message) {
-  line->job = nullptr;  // jobs_ has it until the next tick
   if (!line->request.is_full()) {
     if (code != KvCode::ok) log_line(host_, LogLevel::info, "continuous backup: ", message);
   } else if (code == KvCode::ok) {
@@ -148,63 +147,57 @@ void Backups::ended(const std::shared_ptr<Line>& line, KvCode code, std::string 
   });
 }
 
-void Backups::run() noexcept {
-  std::erase_if(jobs_, [](const auto& job) { return job->over(); });
-  const auto jobs = jobs_;
-  for (const auto& job : jobs) job->tick();
-  if (!jobs_.empty()) timer_->arm(loop_->now_ns() + kJobTickNs);
-}
-
 bool Backups::ask_offer(uint32_t node, const FenceId& backup) {
   return shared_->rpc->send(node, encode_stale_request(backup));
 }
 
-void Backups::offered(uint32_t node, const StaleOffer& offer) {
-  for (const auto& job : jobs_) job->offered(node, offer);
+Async<> Backups::serve_page(uint32_t from, ViewPageRequest request) {
+  ViewPage page{ViewPageStatus::missing, false, {}, {}};
+  if (request.group < topology_->groups()) {  // otherwise this node has not heard of the split yet
+    Router* home = shared_->routers[shared_->consensus->loop_of(request.group)].get();
+    const auto start = [&] { return read_page(home, request, &page); };
+    co_await in_scope(scope_.loop(), home->calls(), start);
+  }
+  shared_->rpc->send(from, encode_view_page_reply(request.id, page));  // lost: asked again
 }
 
-void Backups::read_page(ViewPageRequest request, std::function<void(ViewPage)> done) {
-  ++under_way_;
-  Loop* home = host_->loop(shared_->consensus->loop_of(request.group));
-  auto answer = [this, done = std::move(done)](ViewPage page) {
-    post(loop_, [this, done, page = std::move(page)]() mutable {
-      done(std::move(page));
-      let_go();
-    });
-  };
-  post(home, [this, home, answer = std::move(answer), wanted = std::move(request)] {
-    const FencedView* kept = views_.find(wanted.group, wanted.fence);
-    ShardReplica* replica = shared_->routers[home->index()]->replica(wanted.group);
-    if (!kept || !replica) return answer({ViewPageStatus::missing, false, {}, {}});
-    ReplicaHealth* health = &replica->health();
-    if (health->state() == RebuildState::rebuilding || (health->outvoted() && !kept->stale)) {
-      return answer({ViewPageStatus::failed, false, {}, {}});
+// Leaves `page` alone if there is no such view.
+Async<> Backups::read_page(Router* home, const ViewPageRequest& request, ViewPage* page) {
+  const FencedView* kept = views_.find(request.group, request.fence);
+  ShardReplica* replica = home->replica(request.group);
+  if (!kept || !replica) co_return;
+  const FencedView view = *kept;
+  ReplicaHealth& health = replica->health();
+  if (health.state() == RebuildState::rebuilding || (health.outvoted() && !view.stale)) {
+    page->status = ViewPageStatus::failed;
+    co_return;
+  }
+  *page = co_await read_view(home->calls(), request, view);
+  if (health.is_current(view)) health.report(page->fault);
+}
+
+Async<ViewPage> Backups::read_view(Scope* home, const ViewPageRequest& request, FencedView view) {
+  const PageForm form = request.form;
+  if (request.lists_txns) {
+    if (form == PageForm::backup) co_return co_await list_open_txns(home->loop(), view.view.get());
+    co_return co_await list_for_link(home, view, request.fence);
+  }
+  if (!request.committed.empty()) {
+    Ref<StorageView> resolved = *views_.resolved(request.group, request.fence);
+    if (!resolved) {
+      const Status status =
+          co_await resolve_view(home->loop(), view, request.committed, form, &resolved);
+      if (!status.ok()) co_return unreadable_page(status);
+      if (auto* cache = views_.resolved(request.group, request.fence)) *cache = resolved;
     }
-    const auto read = [health, view = *kept, answer](ViewPage page) {
-      if (health->is_current(view)) health->report(page.fault);
-      answer(std::move(page));
-    };
-    if (wanted.lists_txns) {
-      return wanted.form == PageForm::backup ? list_open_txns(home, *kept, read)
-                                             : list_for_link(home, *kept, wanted.fence, read);
-    }
-    const auto read_from = [this, home, wanted, read, view = *kept](Ref<StorageView> source) {
-      const FencedView fenced{std::move(source), view.time};
-      const uint32_t shard = shard_of_group(wanted.group);
-      if (wanted.form == PageForm::increment) {
-        return read_journal_page(host_, home, fenced, shard, wanted.slots, wanted.after, read);
-      }
-      read_view_page(host_, home, fenced, shard, wanted.after, read, wanted.form, wanted.slots);
-    };
-    if (wanted.committed.empty()) return read_from(kept->view);
-    if (const auto& cached = *views_.resolved(wanted.group, wanted.fence)) return read_from(cached);
-    const auto resolved = [=, this](Status status, Ref<StorageView> view) {
-      if (!status.ok()) return read({status_of(status.code), false, {}, {}, status});
-      if (auto* cache = views_.resolved(wanted.group, wanted.fence)) *cache = view;
-      read_from(std::move(view));
-    };
-    resolve_view(home, *kept, wanted.committed, wanted.form, resolved);
-  });
+    view.view = std::move(resolved);
+  }
+  const uint32_t shard = shard_of_group(request.group);
+  if (form == PageForm::increment) {
+    co_return co_await read_journal_page(host_, home, view.view.get(), shard, request.slots,
+                                         request.after);
+  }
+  co_return co_await read_view_page(host_, home, view, shard, request.after, form, request.slots);
 }
 
 void Backups::lease(const FenceId& fence, uint64_t duration_ns) {
@@ -212,8 +205,14 @@ void Backups::lease(const FenceId& fence, uint64_t duration_ns) {
 }
 
 void Backups::listen(PeerRpc* rpc) {
-  rpc->listen(MessageType::view_page_request,
-              [this](const PeerMessage& message) { return on_page_request(message); });
+  rpc->listen(MessageType::view_page_request, [this](const PeerMessage& message) {
+    ViewPageRequest request;
+    if (!decode_view_page_request(message.bytes, &request)) return false;
+    if (!topology_ || scope_.stopping()) return true;
+    if (request.group == kControlGroup) return false;
+    scope_.spawn(serve_page(message.from, std::move(request)));
+    return true;
+  });
   rpc->listen(MessageType::stale_request, [this, rpc](const PeerMessage& message) {
     FenceId backup{};
     if (!decode_stale_request(message.bytes, &backup)) return false;
@@ -224,7 +223,7 @@ void Backups::listen(PeerRpc* rpc) {
   rpc->listen(MessageType::stale_offer, [this](const PeerMessage& message) {
     StaleOffer offer;
     if (!decode_stale_offer(message.bytes, &offer)) return false;
-    offered(message.from, offer);
+    for (BackupJob* job : jobs_) job->offered(message.from, offer);
     return true;
   });
   rpc->listen(MessageType::view_lease, [this](const PeerMessage& message) {
@@ -236,30 +235,10 @@ void Backups::listen(PeerRpc* rpc) {
   });
 }
 
-bool Backups::on_page_request(const PeerMessage& message) {
-  ViewPageRequest request;
-  if (!decode_view_page_request(message.bytes, &request)) return false;
-  if (!topology_ || stop_done_) return true;
-  if (request.group == kControlGroup) return false;
-  if (request.group >= topology_->groups()) {  // this node has not heard of the split yet
-    const ViewPage none{ViewPageStatus::missing, false, {}, {}};
-    shared_->rpc->send(message.from, encode_view_page_reply(request.id, none));
-    return true;
-  }
-  read_page(request, [this, from = message.from, id = request.id](const ViewPage& page) {
-    shared_->rpc->send(from, encode_view_page_reply(id, page));  // lost: asked again
-  });
-  return true;
-}
-
 void Backups::stop(Stopped stopped) {
   const auto jobs = std::exchange(jobs_, {});
   for (const auto& job : jobs) job->end(KvCode::starting, "this node is shutting down");
-  timer_ = {};
-  stop_done_ = std::move(stopped);
-  under_way_ += 2;
-  journal_guard_.stop([this] { let_go(); });
-  stale_views_.stop([this] { let_go(); });
+  scope_.close(std::move(stopped));
 }
 
 }  // namespace grey::kv

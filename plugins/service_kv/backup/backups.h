@@ -17,7 +17,7 @@
 namespace grey::kv {
 
 // On loop 0, unless it says otherwise.
-class Backups final : public Component, private BackupHost, private Task {
+class Backups final : public JobComponent, private BackupHost {
  public:
   Backups(RouterShared* shared, LastBackup* last_backup);
 
@@ -37,32 +37,28 @@ class Backups final : public Component, private BackupHost, private Task {
   class Handle;
 
   void forget_restore();
-  void let_go();
-  void begin(const std::shared_ptr<Line>& line);
+  Async<> drop_partition(uint32_t group);
+  Async<> run_backup(std::shared_ptr<Line> line);
   void ended(const std::shared_ptr<Line>& line, KvCode code, std::string message);
-  void read_page(ViewPageRequest request, std::function<void(ViewPage)> done);
-  void offered(uint32_t node, const StaleOffer& offer);
-  bool on_page_request(const PeerMessage& message);
+  Async<> serve_page(uint32_t from, ViewPageRequest request);
+  // These two run on the group's loop, which is that of `home`.
+  Async<> read_page(Router* home, const ViewPageRequest& request, ViewPage* page);
+  Async<ViewPage> read_view(Scope* home, const ViewPageRequest& request, FencedView view);
 
   bool ask_offer(uint32_t node, const FenceId& backup) override;
   void lease(const FenceId& fence, uint64_t duration_ns) override;
   std::string access_rules() override { return shared_->access_rules(); }
-  void run() noexcept override;
 
   RouterShared* shared_;
   LastBackup* last_backup_;
   Host* host_;
-  Loop* loop_;
   std::shared_ptr<const Topology> topology_;
   FrozenViews views_;
   StaleViews stale_views_;
   JournalGuard journal_guard_;
-  std::vector<std::shared_ptr<BackupJob>> jobs_;
-  Ref<Timer> timer_;
+  std::vector<BackupJob*> jobs_;
   Ref<Instrument> made_;
   Ref<Instrument> failed_;
-  uint32_t under_way_ = 0;  // with the engine here
-  Stopped stop_done_;
 };
 
 }  // namespace grey::kv

@@ -1,9 +1,10 @@
 #include "backup/chain_calls.h"
 
 #include <algorithm>
-#include <memory>
+#include <functional>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "grey/glue/crc32c.h"
 #include "layout/placement.h"
@@ -32,57 +33,38 @@ void add_chain_outcome(ChainOutcome* all, ChainOutcome one) {
   if (one.code != KvCode::ok && (all->code == KvCode::ok || outranks)) *all = std::move(one);
 }
 
-// Sends one operation to every shard, and to the children of those that split meanwhile.
-class ChainCall final : public std::enable_shared_from_this<ChainCall> {
- public:
-  using Judge = std::function<ChainOutcome(const Operation&)>;
-
-  ChainCall(Router* router, OperationKind kind, Buffer payload, Judge judge,
-            std::function<void(ChainOutcome)> done)
-      : router_(router),
-        kind_(kind),
-        payload_(std::move(payload)),
-        judge_(std::move(judge)),
-        done_(std::move(done)) {}
-
-  void start() { call(router_->map().live()); }
-
- private:
-  void call(std::span<const uint32_t> groups) {
-    const uint64_t deadline_ns = router_->own_loop()->now_ns() + kChainCallNs;
-    missing_ += groups.size();
-    for (const uint32_t group : groups) {
-      router_->calls()->call(
-          {kind_, group, payload_, deadline_ns},
-          [self = shared_from_this()](const Operation& answer) { self->replied(answer); });
-    }
+// Sends one operation to shards, and to the children of those that split meanwhile.
+struct ChainCall {
+  Async<> ask_all(std::span<const uint32_t> groups) {
+    std::vector<Async<>> shards;
+    for (const uint32_t group : groups) shards.push_back(ask(group));
+    return when_all(std::move(shards));
   }
 
-  void replied(const Operation& answer) {
-    if (answer.code == kMoved) {
-      call(router_->map().heirs_of(answer.group));
-    } else if (answer.code == KvCode::ok) {
-      add_chain_outcome(&outcome_, judge_(answer));
+  Async<> ask(uint32_t group) {
+    const InternalCall call{kind, group, payload, router->own_loop()->now_ns() + kChainCallNs};
+    const ShardReply reply = co_await router->calls()->ask_shard(call);
+    if (reply->code == kMoved) {
+      co_await ask_all(router->map().heirs_of(group));
+    } else if (reply->code == KvCode::ok) {
+      add_chain_outcome(&outcome, judge(*reply));
     } else {
-      const std::string why = *answer.message ? answer.message : usual_message(answer.code);
-      const std::string shard = std::to_string(shard_of_group(answer.group));
-      add_chain_outcome(&outcome_, {answer.code, "shard " + shard + ": " + why});
+      const std::string why = *reply->message ? reply->message : usual_message(reply->code);
+      const std::string shard = std::to_string(shard_of_group(group));
+      add_chain_outcome(&outcome, {reply->code, "shard " + shard + ": " + why});
     }
-    if (--missing_ == 0) done_(std::move(outcome_));
   }
 
-  Router* const router_;
-  const OperationKind kind_;
-  const Buffer payload_;
-  const Judge judge_;
-  const std::function<void(ChainOutcome)> done_;
-  size_t missing_ = 0;
-  ChainOutcome outcome_{.unchanged = true};
+  Router* router;
+  OperationKind kind;
+  Buffer payload;
+  std::function<ChainOutcome(const Operation&)> judge;
+  ChainOutcome outcome{.unchanged = true};
 };
 
-void call_every_shard(Router* router, OperationKind kind, const Buffer& payload,
-                      ChainCall::Judge judge, std::function<void(ChainOutcome)> done) {
-  std::make_shared<ChainCall>(router, kind, payload, std::move(judge), std::move(done))->start();
+Async<ChainOutcome> call_every_shard(ChainCall call) {
+  co_await call.ask_all(call.router->map().live());
+  co_return call.outcome;
 }
 
 // An idle chain still needs a point now and then, or the shard's next entry would end it.
@@ -158,20 +140,18 @@ ChainOutcome missing_point(const JournalMark& mark, uint32_t shard) {
               "slow, a disk ran low, the shard was recovered, or another agent has gone ahead"};
 }
 
-void probe_chain(Router* router, const JournalMark& mark, std::function<void(ChainOutcome)> done) {
+Async<ChainOutcome> probe_chain(Router* router, const JournalMark& mark) {
   const std::string key = journal_table_key();
   const std::string end = key + '\0';
   const uint64_t now_ms = router->host()->clock()->wall_ms();
-  call_every_shard(
-      router, OperationKind::records, encode_record_scan({view_of(key), view_of(end), 1}),
-      [mark, now_ms](const Operation& answer) { return judge_journal(answer, mark, now_ms); },
-      std::move(done));
+  return call_every_shard(
+      {router, OperationKind::records, encode_record_scan({view_of(key), view_of(end), 1}),
+       [mark, now_ms](const Operation& answer) { return judge_journal(answer, mark, now_ms); }});
 }
 
-void close_chain(Router* router, const JournalId& chain, std::function<void(ChainOutcome)> done) {
-  call_every_shard(
-      router, OperationKind::close_journal, encode_journal_close(chain),
-      [](const Operation&) { return ChainOutcome{}; }, std::move(done));
+Async<ChainOutcome> close_chain(Router* router, const JournalId& chain) {
+  return call_every_shard({router, OperationKind::close_journal, encode_journal_close(chain),
+                           [](const Operation&) { return ChainOutcome{}; }});
 }
 
 }  // namespace grey::kv

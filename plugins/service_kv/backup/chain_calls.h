@@ -2,7 +2,6 @@
 #ifndef GREY_SERVICE_KV_CHAIN_CALLS_H_
 #define GREY_SERVICE_KV_CHAIN_CALLS_H_
 
-#include <functional>
 #include <string>
 
 #include "grey/kv_backup_chains.h"
@@ -23,11 +22,11 @@ JournalMark journal_mark_of(const KvChainRequest& request, const std::string& ac
 // For a shard whose journal does not have the mark's point.
 ChainOutcome missing_point(const JournalMark& mark, uint32_t shard);
 
-// These two run on the router's loop, and call `done` once, later.
+// These two run on the router's loop.
 // Finds out whether a new point is possible and needed. It writes nothing and pauses no writes.
-void probe_chain(Router* router, const JournalMark& mark, std::function<void(ChainOutcome)> done);
+Async<ChainOutcome> probe_chain(Router* router, const JournalMark& mark);
 // kNoJournalId closes all chains.
-void close_chain(Router* router, const JournalId& chain, std::function<void(ChainOutcome)> done);
+Async<ChainOutcome> close_chain(Router* router, const JournalId& chain);
 
 }  // namespace grey::kv
 

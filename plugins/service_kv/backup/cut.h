@@ -3,8 +3,8 @@
 #ifndef GREY_SERVICE_KV_CUT_H_
 #define GREY_SERVICE_KV_CUT_H_
 
-#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "request/router.h"
@@ -22,35 +22,9 @@ struct CutResult {
   bool met_split = false;                    // it failed in a shard that splits
 };
 
-// Deletes itself after its answer. On the loop of its router.
-class Cut final : private OperationSink {
- public:
-  // `done` once, within some seconds, never inside the call. Writes wait for `hold_ns` at most.
-  // With a mark, the cut is a point of the shards' journals.
-  static void make(Router* router, Random* random, uint64_t hold_ns,
-                   const std::optional<JournalMark>& mark, std::function<void(CutResult)> done);
-
- private:
-  Cut(Router* router, uint64_t hold_ns, std::function<void(CutResult)> done)
-      : router_(router), hold_ns_(hold_ns), done_(std::move(done)) {}
-
-  enum class Stage { look, hold, let_go };
-
-  void ask_all(Stage stage, uint64_t limit_ns);
-  void operation_done(Operation* operation) noexcept override;
-  void fail(const Operation& operation);
-  void judge();
-
-  Router* router_;
-  const uint64_t hold_ns_;
-  std::function<void(CutResult)> done_;
-  std::optional<JournalMark> mark_;
-  CutResult result_;
-  Stage stage_ = Stage::look;
-  uint64_t hold_began_ns_ = 0;
-  uint32_t missing_ = 0;
-  bool whole_ = true;  // every answer so far was what it should be
-};
+// On the router's loop. It takes some seconds at most, and writes wait for `hold_ns` at most.
+// With a mark, the cut is a point of the shards' journals.
+Async<CutResult> make_cut(Router* router, uint64_t hold_ns, std::optional<JournalMark> mark);
 
 }  // namespace grey::kv
 

@@ -8,6 +8,8 @@
 #include "layout/access_file.h"
 #include "layout/engine_owner.h"
 #include "layout/small_file.h"
+#include "runtime/engine_pages.h"
+#include "shard/arena.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -15,6 +17,20 @@ namespace {
 
 constexpr uint32_t kRewritePageItems = 8192;
 constexpr uint64_t kRewritePageBytes = 4 << 20;
+
+Status add_rewrite(const ScanItem& item, uint64_t revision, Arena* arena,
+                   std::vector<WriteOp>* ops) {
+  ValueRecord record;
+  const Status status = decode_value_record(item.value, &record);
+  if (!status.ok()) return status;
+  record.revision = revision;
+  uint8_t* key = arena->take(item.key.size + record.encoded_bytes());
+  uint8_t* value = key + item.key.size;
+  std::memcpy(key, item.key.data, item.key.size);
+  encode_value_record(record, value);
+  ops->push_back({WriteKind::put, 0, {key, item.key.size}, {value, record.encoded_bytes()}});
+  return status;
+}
 
 }  // namespace
 
@@ -70,70 +86,60 @@ void InitialData::prepare(const GenesisRecord& record, std::function<void(Status
              "discarding the restored backup, because this node is joining a running cluster. To "
              "roll a cluster back, stop all its nodes before restoring");
   }
-  done_ = std::move(done);
-  next_step(ok_status());
+  if (scope_.stopping()) return;
+  scope_.spawn(discards_ ? discard() : rewrite(), [this, done = std::move(done)](Status status) {
+    if (!scope_.stopping()) done(status);
+  });
 }
 
-void InitialData::next_step(Status status) {
-  if (!status.ok() || stopped_) return finish(status);
-  Loop* loop = host_->loop(0);
-  if (pending_.empty()) {
-    if (discards_) return finish(remove_restored_files());
-    return storage_->submit_flush(loop, completion([this](Status result) { finish(result); }));
+Async<Status> InitialData::discard() {
+  for (; !pending_.empty(); pending_.pop_back()) {
+    Awaited<Status> dropped;
+    storage_->submit_drop(scope_.loop(), pending_.back(), completion(dropped.callback()));
+    const Status status = co_await dropped;
+    if (!status.ok() || scope_.stopping()) co_return status;
   }
-  if (discards_) {
-    return storage_->submit_drop(loop, pending_.back(),
-                                 completion([this](Status result) { partition_ended(result); }));
+  co_return remove_restored_files();
+}
+
+Async<Status> InitialData::rewrite() {
+  for (; !pending_.empty(); pending_.pop_back()) {
+    const Status status = co_await rewrite_partition(pending_.back());
+    if (!status.ok() || scope_.stopping()) co_return status;
   }
-  ScanRequest request{};
-  request.struct_size = sizeof(request);
-  request.partition = pending_.back();
-  request.start = next_key_.empty() ? ByteView{&kDataPrefix, 1} : view_of(next_key_);
-  request.end = {&kDataEnd, 1};
-  request.max_items = kRewritePageItems;
-  request.max_bytes = kRewritePageBytes;
-  storage_->submit_scan(loop, &request, this);
+  Awaited<Status> flushed;
+  storage_->submit_flush(scope_.loop(), completion(flushed.callback()));
+  co_return co_await flushed;
 }
 
-void InitialData::partition_ended(Status status) {
-  if (status.ok()) {
-    pending_.pop_back();
-    next_key_.clear();
+Async<Status> InitialData::rewrite_partition(uint32_t partition) {
+  const std::string start = next_key_.empty() ? string_of({&kDataPrefix, 1}) : next_key_;
+  EnginePages pages(&scope_, storage_, partition, start, string_of({&kDataEnd, 1}));
+  pages.max_items = kRewritePageItems;
+  pages.max_bytes = kRewritePageBytes;
+  pages.retries_busy = false;
+  while (co_await pages.next()) {
+    Arena arena;
+    std::vector<WriteOp> ops;
+    for (const ScanItem& item : pages.items()) {
+      const Status status = add_rewrite(item, first_revision_, &arena, &ops);
+      if (!status.ok()) co_return status;
+    }
+    WriteBatch batch{};
+    batch.struct_size = sizeof(batch);
+    batch.partition = partition;
+    // Only the last batch moves the position, so a partition is repeated after a crash.
+    batch.applied_index = pages.more() ? restored_index_ : first_revision_;
+    batch.applied_term = kBeginTerm;
+    batch.ops = ops.data();
+    batch.op_count = static_cast<uint32_t>(ops.size());
+    Awaited<Status> written;
+    storage_->submit_write(scope_.loop(), &batch, completion(written.callback()));
+    const Status status = co_await written;
+    if (!status.ok()) co_return status;
+    next_key_ = pages.more() ? string_of(ops.back().key) + '\0' : "";
   }
-  next_step(status);
-}
-
-void InitialData::page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept {
-  ops_.clear();
-  arena_.clear(0);
-  for (uint32_t i = 0; i < count && status.ok(); ++i) status = add_rewrite(items[i]);
-  if (!status.ok()) return finish(status);
-  batch_.struct_size = sizeof(batch_);
-  batch_.partition = pending_.back();
-  // Only the last batch moves the position, so a partition is repeated after a crash.
-  batch_.applied_index = more ? restored_index_ : first_revision_;
-  batch_.applied_term = kBeginTerm;
-  batch_.ops = ops_.data();
-  batch_.op_count = count;
-  const auto written = [this, more](Status result) {
-    if (!more) return partition_ended(result);
-    if (result.ok()) next_key_ = string_of(ops_.back().key) + '\0';
-    next_step(result);
-  };
-  storage_->submit_write(host_->loop(0), &batch_, completion(written));
-}
-
-Status InitialData::add_rewrite(const ScanItem& item) {
-  ValueRecord record;
-  const Status status = decode_value_record(item.value, &record);
-  if (!status.ok()) return status;
-  record.revision = first_revision_;
-  uint8_t* key = arena_.take(item.key.size + record.encoded_bytes());
-  uint8_t* value = key + item.key.size;
-  std::memcpy(key, item.key.data, item.key.size);
-  encode_value_record(record, value);
-  ops_.push_back({WriteKind::put, 0, {key, item.key.size}, {value, record.encoded_bytes()}});
-  return status;
+  co_return pages.status();
 }
 
 // The backup's access rules could outrank the cluster's. The marker is removed last, because it
@@ -146,18 +152,6 @@ Status InitialData::remove_restored_files() {
   };
   const Status status = synced(files->remove(kAccessFilePath));
   return status.ok() ? synced(remove_restored_file(files)) : status;
-}
-
-void InitialData::finish(Status status) {
-  arena_ = {};
-  const auto done = std::exchange(done_, nullptr);
-  if (stopped_) return std::exchange(stopped_, nullptr)();
-  done(status);
-}
-
-void InitialData::stop(Stopped stopped) {
-  if (!done_) return stopped();
-  stopped_ = std::move(stopped);
 }
 
 }  // namespace grey::kv

@@ -14,14 +14,14 @@
 #include "grey/storage.h"
 #include "layout/genesis_record.h"
 #include "runtime/component.h"
-#include "shard/arena.h"
 
 namespace grey::kv {
 
 // On loop 0.
-class InitialData final : public Component, private ScanDone {
+class InitialData final : public JobComponent {
  public:
-  InitialData(Host* host, Storage* storage) : host_(host), storage_(storage) {}
+  InitialData(Host* host, Storage* storage)
+      : JobComponent(host->loop(0)), host_(host), storage_(storage) {}
 
   // Fails if the engine has data that is neither this node's own nor a complete restore. Blocks.
   Status check(ErrorText* error);
@@ -30,15 +30,11 @@ class InitialData final : public Component, private ScanDone {
   // call with the same record continues. `done` may run inside the call, and never after stop().
   void prepare(const GenesisRecord& record, std::function<void(Status)> done);
 
-  void stop(Stopped stopped) override;
-
  private:
-  void next_step(Status status);
-  void partition_ended(Status status);
-  void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override;
-  Status add_rewrite(const ScanItem& item);
+  Async<Status> discard();
+  Async<Status> rewrite();
+  Async<Status> rewrite_partition(uint32_t partition);
   Status remove_restored_files();
-  void finish(Status status);
 
   Host* const host_;
   Storage* const storage_;
@@ -46,13 +42,7 @@ class InitialData final : public Component, private ScanDone {
   bool discards_ = false;
   uint64_t restored_index_ = 0;
   uint64_t first_revision_ = 0;
-  std::function<void(Status)> done_;  // set while an engine call is in flight
-  Stopped stopped_;
-
   std::string next_key_;  // in the partition in progress; empty: its first user key
-  Arena arena_;
-  std::vector<WriteOp> ops_;
-  WriteBatch batch_{};
 };
 
 }  // namespace grey::kv

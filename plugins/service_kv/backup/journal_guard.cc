@@ -1,9 +1,8 @@
 #include "backup/journal_guard.h"
 
-#include <utility>
-
 #include "backup/chain_calls.h"
 #include "grey/glue/plugin.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -19,13 +18,13 @@ constexpr uint64_t kJournalCheckNs = 2'000'000'000;
 
 }  // namespace
 
-JournalGuard::JournalGuard(RouterShared* shared)
-    : shared_(shared),
+JournalGuard::JournalGuard(Scope* scope, RouterShared* shared)
+    : scope_(scope),
+      shared_(shared),
       gauge_(Ref<Instrument>::adopt(shared->host->meter()->instrument(
           MetricKind::gauge, "grey_kv_journal_bytes",
           "Changes that this node's replicas keep until a backup agent has stored them.", "",
-          nullptr, 0))),
-      timer_(Ref<Timer>::adopt(shared->host->loop(0)->make_timer(this))) {
+          nullptr, 0))) {
   shared->journal_resized = [this](JournalSize from, JournalSize to) { resized(from, to); };
 }
 
@@ -38,49 +37,43 @@ void JournalGuard::resized(JournalSize from, JournalSize to) {
   const uint64_t growth = to.bytes - from.bytes;
   const uint64_t before = grown_bytes_.fetch_add(growth);
   if (before / kJournalCheckBytes == (before + growth) / kJournalCheckBytes) return;
-  post(shared_->host->loop(0), [this] { run(); });
+  post(scope_->loop(), [this] { watching_ ? grown_.notify() : scope_->spawn(watch_disk()); });
 }
 
-// The timer covers a disk that fills for other reasons, and a close that has failed.
-void JournalGuard::run() noexcept {
-  if (stopped_ || stored_bytes_ < kJournalCheckBytes) return;
-  Host* host = shared_->host;
-  timer_->arm(host->loop(0)->now_ns() + kJournalCheckNs);
-  if (checking_) return;
-  checking_ = submit(host->workers(), [this, host] {
-    uint64_t bytes = 0;
-    const bool known = host->files()->free_bytes(&bytes).ok();
-    post(host->loop(0),
-         [this, known, bytes] { checked(known ? std::optional(bytes) : std::nullopt); });
-  });
+// The period covers a disk that fills for other reasons, and a close that has failed.
+Async<> JournalGuard::watch_disk() {
+  watching_ = true;
+  while (!scope_->stopping() && stored_bytes_ >= kJournalCheckBytes) {
+    const uint64_t next_ns = scope_->now_ns() + kJournalCheckNs;
+    co_await check_disk();
+    co_await scope_->wait(&grown_, next_ns);
+  }
+  watching_ = false;
 }
 
-void JournalGuard::checked(std::optional<uint64_t> free_bytes) {
-  checking_ = false;
-  if (stopped_) return std::exchange(stopped_, [] {})();
+Async<> JournalGuard::check_disk() {
+  uint64_t free_bytes = 0;
+  bool is_known = false;
+  const auto measure = [&] { is_known = shared_->host->files()->free_bytes(&free_bytes).ok(); };
+  const bool has_run = co_await on_worker(scope_->loop(), shared_->host->workers(), measure);
+  if (!has_run || scope_->stopping()) co_return;
   const uint64_t bytes = stored_bytes_;
-  if (free_bytes && *free_bytes < kJournalReserveBytes + kFreeBytesPerJournalByte * bytes) {
+  if (is_known && free_bytes < kJournalReserveBytes + kFreeBytesPerJournalByte * bytes) {
     close_chains("its journals take " + std::to_string(bytes >> 20) + " MiB, and only " +
-                 std::to_string(*free_bytes >> 20) + " MiB of disk space are free");
+                 std::to_string(free_bytes >> 20) + " MiB of disk space are free");
   } else if (stored_entries_ > kMaxJournalEntries) {
     close_chains("more than " + std::to_string(kMaxJournalEntries) + " writes await an agent");
   }
 }
 
 void JournalGuard::close_chains(const std::string& reason) {
-  const uint64_t now_ns = shared_->host->loop(0)->now_ns();
+  const uint64_t now_ns = scope_->now_ns();
   Router* router = shared_->routers[0].get();
   if (now_ns < next_close_ns_ || !router->serving()) return;
   next_close_ns_ = now_ns + kJournalCheckNs;
   log_line(shared_->host, LogLevel::warning, "ending continuous backup: ", reason,
            ". Check that a backup agent runs and keeps up");
-  close_chain(router, kNoJournalId, [](const ChainOutcome&) {});
-}
-
-void JournalGuard::stop(Stopped stopped) {
-  stopped_ = std::move(stopped);
-  timer_ = {};
-  if (!checking_) std::exchange(stopped_, [] {})();
+  scope_->spawn(close_chain(router, kNoJournalId), [](const ChainOutcome&) {});
 }
 
 }  // namespace grey::kv

@@ -5,36 +5,33 @@
 
 #include <atomic>
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "request/router.h"
-#include "runtime/component.h"
+#include "runtime/scope.h"
 
 namespace grey::kv {
 
 // On loop 0.
-class JournalGuard final : public Component, private Task {
+class JournalGuard {
  public:
-  explicit JournalGuard(RouterShared* shared);
-
-  void stop(Stopped stopped) override;
+  JournalGuard(Scope* scope, RouterShared* shared);
 
  private:
   void resized(JournalSize from, JournalSize to);  // on any loop
-  void run() noexcept override;                    // checks the disk
-  void checked(std::optional<uint64_t> free_bytes);
+  Async<> watch_disk();
+  Async<> check_disk();
   void close_chains(const std::string& reason);
 
+  Scope* const scope_;
   RouterShared* const shared_;
   const Ref<Instrument> gauge_;
-  Ref<Timer> timer_;
   std::atomic<uint64_t> stored_bytes_{0};
   std::atomic<uint64_t> stored_entries_{0};
   std::atomic<uint64_t> grown_bytes_{0};
-  bool checking_ = false;  // on a worker
+  Signal grown_;
+  bool watching_ = false;
   uint64_t next_close_ns_ = 0;
-  Stopped stopped_;
 };
 
 }  // namespace grey::kv

@@ -3,7 +3,6 @@
 #define GREY_SERVICE_KV_JOURNAL_PAGE_H_
 
 #include <cstdint>
-#include <functional>
 #include <string>
 
 #include "backup/view_page.h"
@@ -21,14 +20,12 @@ struct LinkListing {
 // Removes it from the front of `bytes`. False: it is cut short.
 [[nodiscard]] bool take_link_listing(ByteView* bytes, LinkListing* out);
 
-// These two run on the view's loop and call `done` once.
-void list_for_link(Loop* loop, const FencedView& view, const FenceId& fence,
-                   std::function<void(ViewPage)> done);
+// These two run on the view's loop.
+Async<ViewPage> list_for_link(Scope* scope, FencedView view, FenceId fence);
 // Reads about half a MiB of changes, or one large one, from the engine key `start`. The page's
 // `last` is the start of the next page. It skips keys outside `slots`, which a child inherits too.
-void read_journal_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                       SlotRange slots, const std::string& start,
-                       std::function<void(ViewPage)> done);
+Async<ViewPage> read_journal_page(Host* host, Scope* scope, StorageView* view, uint32_t shard,
+                                  SlotRange slots, std::string start);
 
 }  // namespace grey::kv
 

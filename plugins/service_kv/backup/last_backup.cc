@@ -1,10 +1,9 @@
 #include "backup/last_backup.h"
 
-#include <utility>
-
 #include "grey/glue/crc32c.h"
 #include "grey/glue/wire.h"
 #include "layout/small_file.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -33,7 +32,8 @@ std::optional<uint64_t> decode_backup_time(ByteView bytes) {
 }
 
 LastBackup::LastBackup(Host* host)
-    : host_(host),
+    : JobComponent(host->loop(0)),
+      host_(host),
       gauge_(Ref<Instrument>::adopt(host->meter()->instrument(
           MetricKind::gauge, "grey_kv_last_backup_timestamp_seconds",
           "Unix time of the last successful backup through this node, kept across restarts; 0 if "
@@ -52,35 +52,27 @@ LastBackup::LastBackup(Host* host)
 void LastBackup::record() {
   unix_ms_ = host_->clock()->wall_ms();
   show();
-  if (!saving_) save();
+  if (scope_.idle()) scope_.spawn(save());
 }
 
 void LastBackup::show() {
   gauge_->set(static_cast<double>(unix_ms_) / 1000);
 }
 
-void LastBackup::save() {
-  saving_ = submit(host_->workers(), [this, unix_ms = unix_ms_] {
-    const Status status =
-        save_small_file(host_->files(), kLastBackupPath, encode_backup_time(unix_ms));
-    post(host_->loop(0), [this, unix_ms, status] { saved(unix_ms, status); });
-  });
-  if (!saving_) saved(unix_ms_, make_status(StatusCode::busy, "no worker is available"));
-}
-
-void LastBackup::saved(uint64_t unix_ms, Status status) {
-  saving_ = false;
-  if (!status.ok()) {
+// Also stores the time of a backup that completes meanwhile, even at shutdown.
+Async<> LastBackup::save() {
+  uint64_t saved_ms = 0;
+  while (saved_ms != unix_ms_) {
+    saved_ms = unix_ms_;
+    Status status = make_status(StatusCode::busy, "no worker is available");
+    const auto write = [&] {
+      status = save_small_file(host_->files(), kLastBackupPath, encode_backup_time(saved_ms));
+    };
+    co_await on_worker(scope_.loop(), host_->workers(), write);
+    if (status.ok()) continue;
     log_line(host_, LogLevel::warning, "cannot write ", kLastBackupPath, ": ", describe(status),
              "; this node will not report the backup after a restart");
   }
-  if (unix_ms != unix_ms_) return save();
-  if (stopped_) std::exchange(stopped_, nullptr)();
-}
-
-void LastBackup::stop(Stopped stopped) {
-  if (!saving_) return stopped();
-  stopped_ = std::move(stopped);
 }
 
 }  // namespace grey::kv

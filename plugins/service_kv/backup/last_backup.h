@@ -18,7 +18,7 @@ std::vector<uint8_t> encode_backup_time(uint64_t unix_ms);
 std::optional<uint64_t> decode_backup_time(ByteView bytes);
 
 // On loop 0.
-class LastBackup final : public Component {
+class LastBackup final : public JobComponent {
  public:
   // Blocking. An unreadable file counts as no backup.
   explicit LastBackup(Host* host);
@@ -28,18 +28,13 @@ class LastBackup final : public Component {
   // A backup has just completed. Its time is stored in the background.
   void record();
 
-  void stop(Stopped stopped) override;
-
  private:
   void show();
-  void save();
-  void saved(uint64_t unix_ms, Status status);
+  Async<> save();
 
   Host* const host_;
   const Ref<Instrument> gauge_;
   uint64_t unix_ms_ = 0;
-  bool saving_ = false;
-  Stopped stopped_;
 };
 
 }  // namespace grey::kv

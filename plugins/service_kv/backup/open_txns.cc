@@ -17,14 +17,6 @@ namespace {
 
 constexpr size_t kListedKeyBytes = 128;
 
-void load_from_view(Loop* loop, const FencedView& view, TxnTableLoaded done) {
-  load_txn_table(
-      [loop, source = view.view](ScanRequest* request, ScanDone* page) {
-        source->submit_scan(loop, request, page);
-      },
-      std::move(done));
-}
-
 uint64_t revision_of_view(StorageView* view, const TxnTable& table) {
   uint64_t index = 0;
   uint64_t term = 0;
@@ -84,32 +76,40 @@ void overlay_writes(OverlayView* overlay, const std::vector<KeyWrite>& writes,
 
 }  // namespace
 
-void list_open_txns(Loop* loop, const FencedView& view, std::function<void(ViewPage)> done) {
-  load_from_view(loop, view, [view, done = std::move(done)](Status status, const TxnTable& table) {
-    ViewPage page{status_of(status.code), false, {}, {}, status};
-    if (status.ok()) page.part = encode_listing(view.view.get(), table);
-    done(std::move(page));
-  });
+Async<Status> load_view_txns(Loop* loop, StorageView* view, TxnTable* table) {
+  Awaited<Status> loaded;
+  const auto keep = [&](Status status, TxnTable result) {
+    *table = std::move(result);
+    loaded.set(status);
+  };
+  load_txn_table(std::bind_front(&StorageView::submit_scan, view, loop), keep);
+  co_return co_await loaded;
 }
 
-void resolve_view(Loop* loop, const FencedView& view, std::vector<Resolution> committed,
-                  PageForm form, std::function<void(Status, Ref<StorageView>)> done) {
-  const auto loaded = [view, form, committed = std::move(committed), done = std::move(done)](
-                          Status status, const TxnTable& table) {
-    if (!status.ok()) return done(status, {});
-    GREY_MARK("txn: a backup includes the writes of a committed lock");
-    const Ref<OverlayView> overlay = make_ref<OverlayView>(view.view);
-    std::vector<KeyWrite> writes;
-    for (const auto& [id, branch] : committed) {
-      const Lock* lock = table.open_lock(id);
-      if (!lock || branch == Branch::none) return done(make_status(StatusCode::not_found), {});
-      for (const KeyWrite& write : lock->writes_at(branch, view.time)) writes.push_back(write);
-    }
-    const std::optional revision = revision_of_view(view.view.get(), table);
-    overlay_writes(overlay.get(), writes, form == PageForm::increment ? revision : std::nullopt);
-    done(status, Ref<StorageView>::share(overlay.get()));
-  };
-  load_from_view(loop, view, loaded);
+Async<ViewPage> list_open_txns(Loop* loop, StorageView* view) {
+  TxnTable table;
+  const Status status = co_await load_view_txns(loop, view, &table);
+  if (!status.ok()) co_return unreadable_page(status);
+  co_return ViewPage{ViewPageStatus::ok, false, {}, encode_listing(view, table)};
+}
+
+Async<Status> resolve_view(Loop* loop, FencedView view, std::vector<Resolution> committed,
+                           PageForm form, Ref<StorageView>* resolved) {
+  TxnTable table;
+  const Status status = co_await load_view_txns(loop, view.view.get(), &table);
+  if (!status.ok()) co_return status;
+  GREY_MARK("txn: a backup includes the writes of a committed lock");
+  const Ref<OverlayView> overlay = make_ref<OverlayView>(view.view);
+  std::vector<KeyWrite> writes;
+  for (const auto& [id, branch] : committed) {
+    const Lock* lock = table.open_lock(id);
+    if (!lock || branch == Branch::none) co_return make_status(StatusCode::not_found);
+    for (const KeyWrite& write : lock->writes_at(branch, view.time)) writes.push_back(write);
+  }
+  const std::optional revision = revision_of_view(view.view.get(), table);
+  overlay_writes(overlay.get(), writes, form == PageForm::increment ? revision : std::nullopt);
+  *resolved = Ref<StorageView>::share(overlay.get());
+  co_return status;
 }
 
 bool OpenTxns::add(uint32_t group, ByteView listing) {

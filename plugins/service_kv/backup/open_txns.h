@@ -14,13 +14,16 @@
 
 namespace grey::kv {
 
-// These two run on the view's loop and call `done` once.
+struct TxnTable;
+
+// These three run on the view's loop.
+Async<Status> load_view_txns(Loop* loop, StorageView* view, TxnTable* table);
 // The page's part lists the view's locks and decisions, for OpenTxns::add().
-void list_open_txns(Loop* loop, const FencedView& view, std::function<void(ViewPage)> done);
+Async<ViewPage> list_open_txns(Loop* loop, StorageView* view);
 // Makes a view in which the writes of the `committed` locks are applied. For an increment, they are
 // in its journal instead, as if the fence had made them.
-void resolve_view(Loop* loop, const FencedView& view, std::vector<Resolution> committed,
-                  PageForm form, std::function<void(Status, Ref<StorageView>)> done);
+Async<Status> resolve_view(Loop* loop, FencedView view, std::vector<Resolution> committed,
+                           PageForm form, Ref<StorageView>* resolved);
 
 // The listings of all shards.
 class OpenTxns {

@@ -25,7 +25,7 @@ constexpr uint64_t kGatheredBytes = 32 << 20;
 constexpr ShardTime kFirstTime = 1;
 
 // Waits for several completions on a loop; the worst status of them.
-class Awaited {
+class BlockingWait {
  public:
   Completion* one_more() {
     const std::lock_guard lock(mutex_);
@@ -139,7 +139,7 @@ Status PartitionFiller::write() {
   }
   Status status = make_status(StatusCode::busy);
   while (status.code == StatusCode::busy) {
-    Awaited written;
+    BlockingWait written;
     for (const WriteBatch& batch : batches) {
       post(loop, [this, loop, &batch, done = written.one_more()] {
         storage_->submit_write(loop, &batch, done);
@@ -162,7 +162,7 @@ bool PartitionFiller::is_durable() const {
 Status PartitionFiller::finish() {
   const Status status = write();
   if (!status.ok()) return status;
-  Awaited flushed;
+  BlockingWait flushed;
   Loop* loop = host_->loop(0);
   post(loop, [this, loop, done = flushed.one_more()] { storage_->submit_flush(loop, done); });
   return flushed.get();

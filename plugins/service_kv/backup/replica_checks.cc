@@ -6,27 +6,36 @@
 #include "grey/glue/plugin.h"
 #include "grey/peers.h"
 #include "layout/message.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
 
-constexpr uint64_t kCompareNs = 200'000'000;
 constexpr uint64_t kScheduleNs = 1'000'000'000;
 constexpr uint64_t kControlScrubNs = 1'000'000'000;
+
+// The job shares the verification, which a later one may supersede.
+Async<> run_verification(std::shared_ptr<Verification> verification) {
+  co_await verification->run();
+}
+
+Async<> run_inspector(RouterShared* shared, uint32_t group,
+                      std::function<Async<>(ReplicaInspector*)> check) {
+  ReplicaInspector inspector(shared, group);
+  co_await check(&inspector);
+}
 
 }  // namespace
 
 ReplicaChecks::ReplicaChecks(RouterShared* shared, FrozenViews* views, uint64_t period_ns)
-    : shared_(shared),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       host_(shared->host),
-      loop_(host_->loop(0)),
       views_(views),
-      period_ms_(period_ns / 1'000'000),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
+      period_ms_(period_ns / 1'000'000) {
   shared->save_replica = [this](uint32_t group) {
-    post(loop_, [this, group] {
-      if (!stopping_) with_inspector(group, &ReplicaInspector::save, [](const Inspection&) {});
-    });
+    post(scope_.loop(),
+         [this, group] { scope_.spawn(with_inspector(group, &ReplicaInspector::save)); });
   };
 }
 
@@ -38,7 +47,11 @@ void ReplicaChecks::set_topology(const std::shared_ptr<const Topology>& topology
   topology_ = topology;
   if (!first) return;
   slot_ = slot();
-  timer_->arm(loop_->now_ns() + kScheduleNs);
+  scope_.every(kScheduleNs, [this] {
+    scrub_suspects();
+    demote_outvoted();
+    if (std::exchange(slot_, slot()) != slot() && is_first()) begin(VerifyTrigger::schedule);
+  });
 }
 
 // By the clock on the wall, so that restarts do not put it off for ever.
@@ -55,95 +68,79 @@ bool ReplicaChecks::is_first() const {
 }
 
 bool ReplicaChecks::begin(VerifyTrigger trigger) {
-  if (!topology_ || stopping_) return false;
+  if (!topology_ || scope_.stopping()) return false;
   if (latest_ && !latest_->over()) {
     if (trigger == VerifyTrigger::schedule || latest_->trigger() == trigger) return true;
     latest_->end();
   }
-  latest_ = std::make_shared<Verification>(host_, shared_->routers[0].get(), shared_->rpc,
-                                           static_cast<VerificationHost*>(this), trigger);
-  latest_->start();
-  timer_->arm(loop_->now_ns() + kCompareNs);
+  latest_ = std::make_shared<Verification>(&scope_, shared_, views_, trigger);
+  scope_.spawn(run_verification(latest_));
   return true;
-}
-
-void ReplicaChecks::run() noexcept {
-  scrub_suspects();
-  demote_outvoted();
-  if (std::exchange(slot_, slot()) != slot() && is_first()) begin(VerifyTrigger::schedule);
-  const bool running = latest_ && !latest_->over();
-  if (running) latest_->tick();
-  timer_->arm(loop_->now_ns() + (running ? kCompareNs : kScheduleNs));
 }
 
 std::string ReplicaChecks::json() const {
   return latest_ ? latest_->json() : R"({"state":"never"})";
 }
 
-// `start` runs on the group's loop, `done` on this one.
-void ReplicaChecks::with_inspector(uint32_t group, std::function<void(ReplicaInspector*)> start,
-                                   ReplicaInspector::Done done) {
-  ++under_way_;
-  auto respond = [this, done = std::move(done)](const Inspection& response) {
-    post(loop_, [this, done, response] {
-      done(response);
-      let_go();
-    });
-  };
-  post(host_->loop(shared_->consensus->loop_of(group)),
-       [this, group, start = std::move(start), respond = std::move(respond)] {
-         start(std::make_shared<ReplicaInspector>(shared_, group, &stopping_, respond).get());
-       });
+// `check` runs on the group's loop.
+Async<> ReplicaChecks::with_inspector(uint32_t group, Check check) {
+  if (scope_.stopping()) co_return;
+  Router* home = shared_->routers[shared_->consensus->loop_of(group)].get();
+  const auto start = [&] { return run_inspector(shared_, group, check); };
+  co_await in_scope(scope_.loop(), home->calls(), start);
 }
 
-void ReplicaChecks::inspect(const InspectionRequest& request, ReplicaInspector::Done done) {
-  // The control group is not compared. It is small, so each node checks its own replica alongside.
-  if (loop_->now_ns() >= scrub_control_at_ns_) {
-    scrub_control_at_ns_ = loop_->now_ns() + kControlScrubNs;
-    scrub(kControlGroup);
+Async<> ReplicaChecks::inspect(uint32_t from, InspectionRequest request) {
+  // This node may be joining, or not have heard of a split. Without a response the sender would
+  // wait for minutes.
+  Inspection response = no_view();
+  if (topology_ && request.group < topology_->groups()) {
+    // The control group is not compared. It is small, so each node checks its own replica too.
+    if (scope_.now_ns() >= scrub_control_at_ns_) {
+      scrub_control_at_ns_ = scope_.now_ns() + kControlScrubNs;
+      scope_.spawn(scrub(kControlGroup));
+    }
+    const auto check = [&](ReplicaInspector* inspector) {
+      return inspector->inspect(request.step, views_->find(request.group, request.fence),
+                                &response);
+    };
+    co_await with_inspector(request.group, check);
   }
-  const auto start = [this, request](ReplicaInspector* inspector) {
-    inspector->inspect(request.step, views_->find(request.group, request.fence));
-  };
-  with_inspector(request.group, start, std::move(done));
+  shared_->rpc->send(from, encode_view_digest_reply(request.id, response));
 }
 
-void ReplicaChecks::scrub(uint32_t group) {
-  if (group >= topology_->groups() || topology_->map.is_gone(group)) return;
-  if (!scrubbing_.insert(group).second) return;
-  with_inspector(group, &ReplicaInspector::scrub,
-                 [this, group](const Inspection&) { scrubbing_.erase(group); });
+Async<> ReplicaChecks::scrub(uint32_t group) {
+  if (group >= topology_->groups() || topology_->map.is_gone(group)) co_return;
+  if (!scrubbing_.insert(group).second) co_return;
+  const Check check = &ReplicaInspector::scrub;
+  co_await with_inspector(group, check);
+  scrubbing_.erase(group);
 }
 
 void ReplicaChecks::scrub_suspects() {
   const std::set<uint32_t> marked = shared_->corrupt->groups();
-  for (const uint32_t group : scrubs_.take_due(marked, loop_->now_ns())) scrub(group);
+  for (const uint32_t group : scrubs_.take_due(marked, scope_.now_ns())) scope_.spawn(scrub(group));
   const auto integrity = query_interface<StorageIntegrity>(shared_->storage);
   for (uint32_t group = 0; integrity && group < topology_->groups(); ++group) {
-    if (!marked.contains(group) && integrity->is_corrupt(group)) scrub(group);
+    if (!marked.contains(group) && integrity->is_corrupt(group)) scope_.spawn(scrub(group));
   }
 }
 
 void ReplicaChecks::demote_outvoted() {
-  if (loop_->now_ns() < demote_at_ns_) return;
-  demote_at_ns_ = loop_->now_ns() + kScheduleNs;
   for (const uint32_t group : shared_->corrupt->groups(ReplicaMark::outvoted)) {
     if (group >= topology_->groups() || topology_->map.is_gone(group)) continue;
-    with_inspector(group, &ReplicaInspector::yield_leadership, [](const Inspection&) {});
+    scope_.spawn(with_inspector(group, &ReplicaInspector::yield_leadership));
   }
 }
 
-void ReplicaChecks::lease(const FenceId& fence, uint64_t duration_ns) {
-  views_->lease_everywhere(fence, duration_ns, *topology_);
-}
-
-void ReplicaChecks::let_go() {
-  if (--under_way_ == 0 && stop_done_) std::exchange(stop_done_, [] {})();
-}
-
 void ReplicaChecks::listen(PeerRpc* rpc) {
-  rpc->listen(MessageType::view_digest_request,
-              [this](const PeerMessage& message) { return on_request(message); });
+  rpc->listen(MessageType::view_digest_request, [this](const PeerMessage& message) {
+    InspectionRequest request;
+    if (!decode_view_digest_request(message.bytes, &request)) return false;
+    if (request.group == kControlGroup) return false;
+    scope_.spawn(inspect(message.from, request));
+    return true;
+  });
   rpc->listen(MessageType::refill, [this](const PeerMessage&) {
     // Earlier releases send this without having checked the majority's checksums.
     log_line(host_, LogLevel::warning,
@@ -151,32 +148,6 @@ void ReplicaChecks::listen(PeerRpc* rpc) {
              "greyctl cluster verify after the upgrade");
     return true;
   });
-}
-
-bool ReplicaChecks::on_request(const PeerMessage& message) {
-  InspectionRequest request;
-  if (!decode_view_digest_request(message.bytes, &request)) return false;
-  if (stopping_) return true;
-  const auto respond = [this, from = message.from, id = request.id](const Inspection& response) {
-    shared_->rpc->send(from, encode_view_digest_reply(id, response));
-  };
-  if (request.group == kControlGroup) return false;
-  // This node is joining, or has not heard of a split. Without a response the sender would wait for
-  // minutes.
-  if (!topology_ || request.group >= topology_->groups()) {
-    respond(no_view());
-    return true;
-  }
-  inspect(request, respond);
-  return true;
-}
-
-void ReplicaChecks::stop(Stopped stopped) {
-  stopping_ = true;
-  if (latest_) latest_->end();
-  timer_ = {};
-  if (under_way_ == 0) return stopped();
-  stop_done_ = std::move(stopped);
 }
 
 }  // namespace grey::kv

@@ -3,7 +3,6 @@
 #ifndef GREY_SERVICE_KV_REPLICA_CHECKS_H_
 #define GREY_SERVICE_KV_REPLICA_CHECKS_H_
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <set>
@@ -18,7 +17,7 @@
 namespace grey::kv {
 
 // On loop 0.
-class ReplicaChecks final : public Component, private VerificationHost, private Task {
+class ReplicaChecks final : public JobComponent {
  public:
   // `period_ns`: between two comparisons by themselves; 0: there are none.
   ReplicaChecks(RouterShared* shared, FrozenViews* views, uint64_t period_ns);
@@ -31,26 +30,20 @@ class ReplicaChecks final : public Component, private VerificationHost, private 
   std::string json() const;
 
   void listen(PeerRpc* rpc) override;
-  void stop(Stopped stopped) override;
 
  private:
-  void with_inspector(uint32_t group, std::function<void(ReplicaInspector*)> start,
-                      ReplicaInspector::Done done);
-  void inspect(const InspectionRequest& request, ReplicaInspector::Done done);
-  void scrub(uint32_t group);
+  using Check = std::function<Async<>(ReplicaInspector*)>;
+
+  Async<> with_inspector(uint32_t group, Check check);
+  Async<> inspect(uint32_t from, InspectionRequest request);
+  Async<> scrub(uint32_t group);
   void scrub_suspects();
   void demote_outvoted();
-  bool on_request(const PeerMessage& message);
-  void let_go();
   uint64_t slot() const;
   bool is_first() const;
 
-  void lease(const FenceId& fence, uint64_t duration_ns) override;
-  void run() noexcept override;
-
   RouterShared* shared_;
   Host* host_;
-  Loop* loop_;
   FrozenViews* views_;
   const uint64_t period_ms_;
   std::shared_ptr<const Topology> topology_;
@@ -59,11 +52,6 @@ class ReplicaChecks final : public Component, private VerificationHost, private 
   ScrubSchedule scrubs_;
   std::set<uint32_t> scrubbing_;  // groups
   uint64_t scrub_control_at_ns_ = 0;
-  uint64_t demote_at_ns_ = 0;
-  Ref<Timer> timer_;
-  std::atomic<bool> stopping_{false};
-  uint32_t under_way_ = 0;  // with the engine here
-  Stopped stop_done_;
 };
 
 }  // namespace grey::kv

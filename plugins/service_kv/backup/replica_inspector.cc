@@ -1,6 +1,6 @@
 #include "backup/replica_inspector.h"
 
-#include <utility>
+#include <string>
 
 #include "backup/salvage_view.h"
 #include "backup/view_export.h"
@@ -27,12 +27,9 @@ void add_membership(const ShardReplica& local, Inspection* out) {
 
 }  // namespace
 
-ReplicaInspector::ReplicaInspector(RouterShared* shared, uint32_t group,
-                                   const std::atomic<bool>* stop, Done done)
+ReplicaInspector::ReplicaInspector(RouterShared* shared, uint32_t group)
     : shared_(shared),
       group_(group),
-      stop_(stop),
-      done_(std::move(done)),
       router_(shared->routers[shared->consensus->loop_of(group)].get()),
       replica_(router_->replica(group)),
       generation_(replica_ ? replica_->health().generation() : 0),
@@ -42,138 +39,136 @@ ReplicaInspector::ReplicaInspector(RouterShared* shared, uint32_t group,
 bool ReplicaInspector::same_replica() const {
   return replica_ && replica_->group() && !replica_->closing() &&
          replica_->health().generation() == generation_ &&
-         (scrubbing_ || !view_.view || replica_->health().is_current(view_));
+         (!view_.view || replica_->health().is_current(view_));
 }
 
-void ReplicaInspector::inspect(InspectionStep step, const FencedView* view) {
-  result_.detailed = step != InspectionStep::digest;
-  if (shared_->corrupt->contains(group_)) return finish(ViewPageStatus::failed);
+Async<> ReplicaInspector::inspect(InspectionStep step, const FencedView* view, Inspection* result) {
   if (view) view_ = *view;
-  const bool needs_view = step != InspectionStep::report && step != InspectionStep::outvote &&
-                          step != InspectionStep::clear;
-  if ((needs_view && !view) || !same_replica()) return finish(ViewPageStatus::missing);
-  switch (step) {
-    case InspectionStep::digest:
-    case InspectionStep::compare:
-      return check_engine(false, [this] { take_digest(); });
-    case InspectionStep::confirm:
-      return check_engine(true, [this] { finish(ViewPageStatus::ok); });
-    case InspectionStep::report:
-    case InspectionStep::outvote:
-      replica_->health().found_different(step == InspectionStep::outvote);
-      return finish(ViewPageStatus::ok);
-    case InspectionStep::clear:
-      replica_->health().found_equal();
-      return finish(ViewPageStatus::ok);
-    case InspectionStep::replace:
-      return replace();
-  }
+  const ViewPageStatus status = co_await run_step(step, result);
+  result->digest.status = status;
+  result->detailed = step != InspectionStep::digest;
+  result->corrupt = status == ViewPageStatus::failed && shared_->corrupt->contains(group_);
+  if (replica_ && replica_->group()) add_membership(*replica_, result);
 }
 
-void ReplicaInspector::scrub() {
-  scrubbing_ = true;
-  if (!same_replica()) return finish(ViewPageStatus::missing);
-  if (integrity_ && integrity_->is_corrupt(group_) && !shared_->corrupt->contains(group_)) {
-    return failed(make_status(StatusCode::corruption, "found by the storage engine"));
-  }
-  check_engine(false, [this] {
-    StorageView* view = nullptr;
-    const Status status = shared_->storage->open_view(group_, &view);
-    if (!status.ok()) return failed(status);
-    view_.view = Ref<StorageView>::adopt(view);
-    take_digest();
-  });
-}
-
-void ReplicaInspector::save() {
-  StorageView* base = nullptr;
-  const Status opened = same_replica() ? shared_->storage->open_view(group_, &base)
-                                       : make_status(StatusCode::cancelled);
-  if (!opened.ok()) return saved(opened, "");
-  const auto readable = make_ref<SalvageView>(Ref<StorageView>::adopt(base));
-  view_ = {Ref<StorageView>::share(readable.get()), replica_->machine()->time(), generation_};
-  const bool differs = shared_->corrupt->contains(group_, ReplicaMark::differs);
-  export_view(router_, view_, shard_of_group(group_),
-              differs ? ExportKind::differing : ExportKind::corrupt, stop_,
-              [this, self = shared_from_this(), view = readable.get()](Status status,
-                                                                       const std::string& path) {
-                saved(status, path + " in the data directory (" + view->summary() + ")");
-              });
-}
-
-void ReplicaInspector::saved(Status status, const std::string& where) {
-  if (replica_ && replica_->health().copy_ended(status)) {
-    if (status.ok()) {
-      log_line(shared_->host, LogLevel::warning, "shard ", shard_of_group(group_),
-               ": before replacing the replica, saved its readable keys to ", where);
-    } else {
-      log_line(shared_->host, LogLevel::error, "shard ", shard_of_group(group_),
-               ": replacing the replica without a saved copy: ", describe(status));
+Async<ViewPageStatus> ReplicaInspector::run_step(InspectionStep step, Inspection* result) {
+  if (shared_->corrupt->contains(group_)) co_return ViewPageStatus::failed;
+  const bool differs = step == InspectionStep::report || step == InspectionStep::outvote;
+  const bool needs_view = !differs && step != InspectionStep::clear;
+  if ((needs_view && !view_.view) || !same_replica()) co_return ViewPageStatus::missing;
+  if (differs) {
+    replica_->health().found_different(step == InspectionStep::outvote);
+  } else if (step == InspectionStep::clear) {
+    replica_->health().found_equal();
+  } else if (step == InspectionStep::replace) {
+    result->confirmed = co_await replace();
+  } else {
+    if (integrity_ || step == InspectionStep::confirm) {
+      const ViewPageStatus checked = co_await check_engine();
+      result->confirmed = checked == ViewPageStatus::ok;
+      if (!result->confirmed || step == InspectionStep::confirm) co_return checked;
     }
+    co_return co_await take_digest(view_.view, &result->digest);
   }
-  finish(ViewPageStatus::ok);
+  co_return ViewPageStatus::ok;
 }
 
-void ReplicaInspector::yield_leadership() {
+Async<> ReplicaInspector::scrub() {
+  if (!same_replica()) co_return;
+  const auto is_suspect = [this] { return integrity_ && integrity_->is_corrupt(group_); };
+  if (is_suspect() && !shared_->corrupt->contains(group_)) {
+    failed(make_status(StatusCode::corruption, "found by the storage engine"));
+    co_return;
+  }
+  if (integrity_) {
+    const ViewPageStatus checked = co_await check_engine();
+    if (checked != ViewPageStatus::ok) co_return;
+  }
+  StorageView* view = nullptr;
+  if (const Status opened = shared_->storage->open_view(group_, &view); !opened.ok()) {
+    failed(opened);
+    co_return;
+  }
+  ViewDigest digest;
+  const ViewPageStatus read = co_await take_digest(Ref<StorageView>::adopt(view), &digest);
+  if (read == ViewPageStatus::ok && !is_suspect()) replica_->health().passed_check();
+}
+
+Async<> ReplicaInspector::save() {
+  const uint32_t shard = shard_of_group(group_);
+  StorageView* base = nullptr;
+  Status status = same_replica() ? shared_->storage->open_view(group_, &base)
+                                 : make_status(StatusCode::cancelled);
+  std::string where;
+  if (status.ok()) {
+    const auto readable = make_ref<SalvageView>(Ref<StorageView>::adopt(base));
+    const FencedView view{Ref<StorageView>::share(readable.get()), replica_->machine()->time()};
+    const bool differs = shared_->corrupt->contains(group_, ReplicaMark::differs);
+    const ExportKind kind = differs ? ExportKind::differing : ExportKind::corrupt;
+    status = co_await export_view(router_, view, shard, kind, &where);
+    where += " in the data directory (" + readable->summary() + ")";
+  }
+  if (!replica_ || !replica_->health().copy_ended(status)) co_return;
+  if (status.ok()) {
+    log_line(shared_->host, LogLevel::warning, "shard ", shard,
+             ": before replacing the replica, saved its readable keys to ", where);
+  } else {
+    log_line(shared_->host, LogLevel::error, "shard ", shard,
+             ": replacing the replica without a saved copy: ", describe(status));
+  }
+}
+
+Async<> ReplicaInspector::yield_leadership() {
   if (same_replica()) replica_->health().yield_leadership();
-  finish(ViewPageStatus::ok);
+  co_return;
 }
 
-void ReplicaInspector::check_engine(bool required, std::function<void()> next) {
-  if (!integrity_ && !required) return next();
-  Completion* checked =
-      completion([this, self = shared_from_this(), next = std::move(next)](Status status) {
-        if (!same_replica()) return finish(ViewPageStatus::missing);
-        result_.confirmed = status.ok();
-        if (status.ok()) return next();
-        if (integrity_ || !is_data_fault(status)) return failed(status);
-        // The fault may be in any partition, so none is marked.
-        log_line(shared_->host, LogLevel::error, "the storage engine is corrupt: ", error_.text,
-                 ". Stop this node and run greyctl repair");
-        finish(ViewPageStatus::failed);
-      });
-  if (integrity_) return integrity_->submit_verify_partition(router_->own_loop(), group_, checked);
-  shared_->storage->submit_verify(router_->own_loop(), &error_, checked);
+// Checks the whole engine if it cannot check one partition.
+Async<ViewPageStatus> ReplicaInspector::check_engine() {
+  ErrorText error = empty_error_text();
+  Awaited<Status> checked;
+  Completion* done = completion(checked.callback());
+  if (integrity_) {
+    integrity_->submit_verify_partition(router_->own_loop(), group_, done);
+  } else {
+    shared_->storage->submit_verify(router_->own_loop(), &error, done);
+  }
+  const Status status = co_await checked;
+  if (!same_replica()) co_return ViewPageStatus::missing;
+  if (status.ok()) co_return ViewPageStatus::ok;
+  if (integrity_ || !is_data_fault(status)) co_return failed(status);
+  // The fault may be in any partition, so none is marked.
+  log_line(shared_->host, LogLevel::error, "the storage engine is corrupt: ", error.text,
+           ". Stop this node and run greyctl repair");
+  co_return ViewPageStatus::failed;
 }
 
-void ReplicaInspector::take_digest() {
-  digest_view(router_->own_loop(), view_.view, stop_,
-              [this, self = shared_from_this()](Status status, const ViewDigest& digest) {
-                if (!status.ok() || !same_replica()) return failed(status);
-                result_.digest = digest;
-                const bool suspect = integrity_ && integrity_->is_corrupt(group_);
-                if (scrubbing_ && !suspect) replica_->health().passed_check();
-                finish(ViewPageStatus::ok);
-              });
+Async<ViewPageStatus> ReplicaInspector::take_digest(Ref<StorageView> view, ViewDigest* out) {
+  ViewDigest digest;
+  const Status status = co_await digest_view(router_->calls(), view.get(), &digest);
+  if (!status.ok() || !same_replica()) co_return failed(status);
+  *out = digest;
+  co_return ViewPageStatus::ok;
 }
 
-void ReplicaInspector::replace() {
+// True: the rebuild has begun.
+Async<bool> ReplicaInspector::replace() {
   replica_->health().found_different(true);
   const uint32_t shard = shard_of_group(group_);
-  export_view(router_, view_, shard, ExportKind::differing, stop_,
-              [this, self = shared_from_this(), shard](Status status, const std::string& path) {
-                result_.confirmed = status.ok() && same_replica() && replica_->health().replace();
-                log_line(shared_->host, LogLevel::error, "shard ", shard,
-                         ": the replica on this node differs from the majority and is ",
-                         result_.confirmed ? "being rebuilt" : "kept", "; saving its data to ",
-                         path, " in the data directory: ", describe(status));
-                finish(ViewPageStatus::ok);
-              });
+  std::string path;
+  const Status status = co_await export_view(router_, view_, shard, ExportKind::differing, &path);
+  const bool rebuilds = status.ok() && same_replica() && replica_->health().replace();
+  log_line(shared_->host, LogLevel::error, "shard ", shard,
+           ": the replica on this node differs from the majority and is ",
+           rebuilds ? "being rebuilt" : "kept", "; saving its data to ", path,
+           " in the data directory: ", describe(status));
+  co_return rebuilds;
 }
 
-void ReplicaInspector::failed(Status status) {
-  if (!same_replica()) return finish(ViewPageStatus::missing);
+ViewPageStatus ReplicaInspector::failed(Status status) {
+  if (!same_replica()) return ViewPageStatus::missing;
   replica_->health().report(status);
-  finish(status_of(status.code));
-}
-
-void ReplicaInspector::finish(ViewPageStatus status) {
-  view_ = {};
-  integrity_ = {};
-  result_.digest.status = status;
-  result_.corrupt = status == ViewPageStatus::failed && shared_->corrupt->contains(group_);
-  if (replica_ && replica_->group()) add_membership(*replica_, &result_);
-  done_(result_);
+  return status_of(status.code);
 }
 
 }  // namespace grey::kv

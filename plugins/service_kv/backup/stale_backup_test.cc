@@ -132,23 +132,16 @@ TEST_F(ServiceTest, APausedClientDoesNotUseUpTheRetriesOfABackup) {
   BackupJob job(
       servers[0]->node.host.get(), nullptr, &rpc, &requests, StaleSurveyTest::three_members(),
       [](const Buffer&) {}, [](KvCode, const std::string&) {});
-  job.start({KvConsistency::stale});
+  const Async<> running = job.run({KvConsistency::stale});
   job.offered(1, {requests.backup, true, {{1, true, 1, 1}, {2, true, 1, 1}}});
   for (const uint32_t node : {2, 3}) job.offered(node, {requests.backup, true, {}});
-  job.tick();
-  const auto stay_busy = [&](int seconds) {
-    for (int i = 0; i < 5 * seconds; ++i) {
-      world.run_for(200);
-      job.tick();
-    }
-  };
-  stay_busy(20);
+  world.run_for(20'000);
   resumed = true;
   job.next();
   job.next();
-  stay_busy(5);
+  world.run_for(5'000);
   EXPECT_FALSE(job.over());
-  stay_busy(11);
+  world.run_for(11'000);
   EXPECT_TRUE(job.over());
   rpc.stop();
 }

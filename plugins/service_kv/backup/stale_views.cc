@@ -4,6 +4,7 @@
 
 #include "backup/tail_replay.h"
 #include "layout/placement.h"
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -13,84 +14,68 @@ constexpr uint32_t kMaxReplayRetries = 25;
 }  // namespace
 
 StaleOffer StaleViews::poll(const FenceId& backup) {
-  const uint64_t now_ns = shared_->host->loop(0)->now_ns();
+  const uint64_t now_ns = scope_->now_ns();
   std::erase_if(preparations_, [now_ns](const auto& entry) {
     return !entry.second.running && now_ns - entry.second.polled_ns > FrozenViews::kLeaseNs;
   });
   Preparation& work = preparations_[backup];
   work.offer.backup = backup;
   work.polled_ns = now_ns;
-  if (!work.running) advance(&work);
+  if (!work.running) scope_->spawn(advance(&work));
   return work.offer;
 }
 
 // Children come after their parent, so one or the other is found even while they split.
-void StaleViews::advance(Preparation* work) {
-  if (work->offer.complete || !shared_->routers[0]->current_topology()) return;
-  const ShardMap& map = shared_->routers[0]->map();
-  while (map.is_gone(work->group)) ++work->group;
-  work->offer.complete = work->group >= map.groups();
-  if (work->offer.complete || stopped_) return;
-  work->running = true;
-  ++running_;
-  Router* home = shared_->routers[shared_->consensus->loop_of(work->group)].get();
-  post(home->own_loop(),
-       [this, home, work, backup = work->offer.backup] { replay(work, backup, home); });
+Async<> StaleViews::advance(Preparation* work) {
+  if (work->offer.complete || !shared_->routers[0]->current_topology()) co_return;
+  while (!scope_->stopping()) {
+    const ShardMap& map = shared_->routers[0]->map();
+    while (map.is_gone(work->group)) ++work->group;
+    work->offer.complete = work->group >= map.groups();
+    if (work->offer.complete) break;
+    Router* home = shared_->routers[shared_->consensus->loop_of(work->group)].get();
+    Replayed replayed;
+    const FenceId backup = work->offer.backup;
+    const auto start = [&] { return replay(home, work->group, backup, &replayed); };
+    work->running = true;
+    co_await in_scope(scope_->loop(), home->calls(), start);
+    work->running = false;
+    const Status status = replayed.status;
+    const bool transient = status.code == StatusCode::busy || status.code == StatusCode::not_found;
+    if (scope_->stopping() || (transient && ++work->retries <= kMaxReplayRetries)) break;
+    if (!status.ok()) {
+      log_line(shared_->host, LogLevel::warning, "cannot read shard ", shard_of_group(work->group),
+               " for a stale backup: ", describe(status));
+    }
+    if (replayed.copy) work->offer.copies.push_back(*replayed.copy);
+    work->retries = 0;
+    ++work->group;
+  }
 }
 
-void StaleViews::replay(Preparation* work, const FenceId& backup, Router* home) {
-  const uint32_t group = work->group;  // constant while the work is running
-  const auto report = [this, work](Status status, std::optional<StaleCopy> copy) {
-    post(shared_->host->loop(0), [this, work, status, copy] { replayed(work, status, copy); });
-  };
+Async<> StaleViews::replay(Router* home, uint32_t group, FenceId backup, Replayed* out) {
   ShardReplica* replica = home->replica(group);
-  if (replica && home->map().is_gone(group)) return report(ok_status(), std::nullopt);
+  if (replica && home->map().is_gone(group)) co_return;
+  StaleCopy copy{.group = group};
   if (!replica || replica->closing()) {
-    return report(make_status(StatusCode::busy), StaleCopy{.group = group});
+    out->status = make_status(StatusCode::busy);
+  } else if (!replica->group()) {
+    if (replica->problem().empty()) co_return;  // no replica here
+    out->status = make_status(StatusCode::failed, "the replica is not open");
+  } else if (shared_->corrupt->contains(group) ||
+             replica->health().state() == RebuildState::rebuilding) {
+    out->status =
+        make_status(StatusCode::corruption, "the replica needs a rebuild or greyctl repair");
+  } else {
+    FencedView view{.view = {}, .generation = replica->health().generation(), .stale = true};
+    out->status = co_await replay_tail(home, shared_->storage, replica->group(), &copy, &view);
+    copy.outvoted = shared_->corrupt->contains(group, ReplicaMark::outvoted);
+    // A replica without a single entry, or an incomplete child, is no evidence of missing keys.
+    if (out->status.ok() && (copy.index == 0 || !copy.readable)) co_return;
+    if (out->status.ok()) views_->fenced(group, backup, std::move(view));
   }
-  if (!replica->group()) {
-    if (replica->problem().empty()) return report(ok_status(), std::nullopt);  // no replica here
-    return report(make_status(StatusCode::failed, "the replica is not open"),
-                  StaleCopy{.group = group});
-  }
-  if (shared_->corrupt->contains(group) || replica->health().state() == RebuildState::rebuilding) {
-    return report(
-        make_status(StatusCode::corruption, "the replica needs a rebuild or greyctl repair"),
-        StaleCopy{.group = group});
-  }
-  const uint64_t generation = replica->health().generation();
-  TailReplay::start(
-      home->own_loop(), shared_->storage, replica->group(), group, *home->current_topology(),
-      [this, backup, report, generation](Status status, StaleCopy copy, FencedView view) {
-        copy.outvoted = shared_->corrupt->contains(copy.group, ReplicaMark::outvoted);
-        view.generation = generation;
-        view.stale = true;
-        // A replica without a single entry, or an incomplete child, is no evidence of missing keys.
-        const bool blank = status.ok() && (copy.index == 0 || !copy.readable);
-        if (status.ok() && !blank) views_->fenced(copy.group, backup, std::move(view));
-        view = {};  // the engine may stop after the report
-        report(status, blank ? std::nullopt : std::optional(copy));
-      });
-}
-
-void StaleViews::replayed(Preparation* work, Status status, const std::optional<StaleCopy>& copy) {
-  work->running = false;
-  if (--running_ == 0 && stopped_) return stopped_();
-  const bool transient = status.code == StatusCode::busy || status.code == StatusCode::not_found;
-  if (transient && ++work->retries <= kMaxReplayRetries) return;
-  if (!status.ok()) {
-    log_line(shared_->host, LogLevel::warning, "cannot read shard ", shard_of_group(work->group),
-             " for a stale backup: ", describe(status));
-  }
-  if (copy) work->offer.copies.push_back(*copy);
-  work->retries = 0;
-  ++work->group;
-  advance(work);
-}
-
-void StaleViews::stop(std::function<void()> done) {
-  stopped_ = std::move(done);
-  if (running_ == 0) stopped_();
+  assert(copy.readable == out->status.ok() && "only a copy with a view is offered as readable");
+  out->copy = copy;
 }
 
 }  // namespace grey::kv

@@ -2,7 +2,6 @@
 #ifndef GREY_SERVICE_KV_STALE_VIEWS_H_
 #define GREY_SERVICE_KV_STALE_VIEWS_H_
 
-#include <functional>
 #include <map>
 #include <optional>
 
@@ -15,14 +14,12 @@ namespace grey::kv {
 // On loop 0.
 class StaleViews {
  public:
-  StaleViews(RouterShared* shared, FrozenViews* views) : shared_(shared), views_(views) {}
+  StaleViews(Scope* scope, RouterShared* shared, FrozenViews* views)
+      : scope_(scope), shared_(shared), views_(views) {}
 
   // Starts or resumes the preparation for a backup and returns its state. The coordinator polls
   // until the offer is complete; that also paces the retries after transient failures.
   StaleOffer poll(const FenceId& backup);
-
-  // Calls `done`, possibly at once, when nothing uses the engine any more.
-  void stop(std::function<void()> done);
 
  private:
   struct Preparation {
@@ -33,15 +30,18 @@ class StaleViews {
     bool running = false;
   };
 
-  void advance(Preparation* work);
-  void replay(Preparation* work, const FenceId& backup, Router* home);  // on the group's loop
-  void replayed(Preparation* work, Status status, const std::optional<StaleCopy>& copy);
+  struct Replayed {
+    Status status = ok_status();
+    std::optional<StaleCopy> copy;  // none: this node has nothing of the group
+  };
 
+  Async<> advance(Preparation* work);
+  Async<> replay(Router* home, uint32_t group, FenceId backup, Replayed* out);  // on its loop
+
+  Scope* scope_;
   RouterShared* shared_;
   FrozenViews* views_;
   std::map<FenceId, Preparation> preparations_;
-  uint32_t running_ = 0;
-  std::function<void()> stopped_;
 };
 
 }  // namespace grey::kv

@@ -4,9 +4,9 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
+#include <set>
 #include <utility>
 
-#include "backup/frozen_views.h"
 #include "backup/view_message.h"
 #include "grey/glue/plugin.h"
 #include "layout/placement.h"
@@ -16,6 +16,7 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr uint64_t kCompareNs = 200'000'000;  // between two attempts
 constexpr uint64_t kFenceNs = 5'000'000'000;
 // A replica that has not come to the fence by then is behind, or cannot keep a view.
 constexpr uint64_t kBehindNs = 15'000'000'000;
@@ -25,92 +26,165 @@ constexpr uint64_t kDigestNs = 600'000'000'000;
 constexpr uint64_t kRenewViewsNs = 10'000'000'000;
 // A shard that moves or changes its leader during a comparison is compared again.
 constexpr uint32_t kMostFences = 4;
+// The children were copied from the parent's leader, so a difference is still worth a report.
+constexpr char kSplitSinceCompared[] =
+    "the shard has since been split, and its children have its leader's data";
 
 }  // namespace
 
-Verification::Verification(Host* host, Router* router, PeerRpc* rpc, VerificationHost* checks,
+struct Verification::Step {
+  InspectionStep kind = InspectionStep::compare;
+  std::vector<uint32_t> pending;  // nodes whose response it needs
+  std::set<uint32_t> in_flight;
+  size_t confirmations = 0;
+  Signal completed;
+};
+
+Verification::Verification(Scope* parent, RouterShared* shared, FrozenViews* views,
                            VerifyTrigger trigger)
-    : host_(host),
-      router_(router),
-      rpc_(rpc),
-      checks_(checks),
+    : scope_(parent),
+      host_(shared->host),
+      router_(shared->routers[0].get()),
+      rpc_(shared->rpc),
+      views_(views),
       trigger_(trigger),
-      started_ms_(host->clock()->wall_ms()) {}
+      started_ms_(host_->clock()->wall_ms()) {}
 
 bool Verification::reachable(uint32_t node) const {
   return node == topology().own_number || router_->linked_to(node);
 }
 
-void Verification::next_shard() {
-  if (over_) return;
-  if (next_slot_ == kSlots) {
-    over_ = true;
-    log_line(host_, findings_.empty() ? LogLevel::info : LogLevel::warning,
-             "replica verification finished: ", equal_, " of ", checked_, " shards match");
-    return;
+Async<> Verification::run() {
+  uint32_t fences = 0;  // proposed for group_
+  while (next_slot_ != kSlots) {
+    const uint32_t group = topology().map.group_of_slot(next_slot_);
+    const uint32_t end_slot = topology().map.slots(group).end;
+    fences = std::exchange(group_, group) == group ? fences + 1 : 1;
+    const std::optional<std::string> difference = co_await compare_shard(fences < kMostFences);
+    if (over()) co_return;
+    views_->lease_everywhere(fence_, 0, topology());
+    if (difference) {
+      record_shard(*difference);
+      next_slot_ = end_slot;
+    } else if (!co_await scope_.sleep(kCompareNs)) {
+      co_return;
+    }
   }
-  const uint32_t group = topology().map.group_of_slot(next_slot_);
-  if (std::exchange(group_, group) != group) attempts_ = 0;
-  end_slot_ = topology().map.slots(group).end;
-  ++attempts_;
+  log_line(host_, findings_.empty() ? LogLevel::info : LogLevel::warning,
+           "replica verification finished: ", equal_, " of ", checked_, " shards match");
+  end();
+}
+
+// Returns what was done about the replicas that differ, or nothing if it needs another fence.
+Async<std::optional<std::string>> Verification::compare_shard(bool may_repeat) {
   fence_ = new_fence_id(host_->random());
   comparison_ = {};
-  auto* operation = new Operation(OperationKind::fence);
-  operation->group = group_;
-  operation->deadline_ns = host_->loop(0)->now_ns() + kFenceNs;
-  operation->payload = encode_fence({fence_, false});
-  operation->sink = this;
-  self_ = shared_from_this();
-  router_->submit_internal(operation);
-}
-
-void Verification::operation_done(Operation* operation) noexcept {
-  const std::shared_ptr<Verification> self = std::move(self_);
-  const std::unique_ptr<Operation> fence(operation);
-  if (over_) return;
-  if (fence->code == kMoved || has_split()) return release_fence();
-  if (fence->code == KvCode::unknown_outcome && attempts_ < kMostFences) return release_fence();
+  const InternalCall call{OperationKind::fence, group_, encode_fence({fence_, false}),
+                          scope_.now_ns() + kFenceNs};
+  const ShardReply fence = co_await router_->calls()->ask_shard(call);
+  if (over() || fence->code == kMoved || has_split()) co_return std::nullopt;
+  if (fence->code == KvCode::unknown_outcome && may_repeat) co_return std::nullopt;
   if (fence->code != KvCode::ok) {
     found(false, {}, *fence->message ? fence->message : usual_message(fence->code));
-    return finish_shard("");
+    co_return "";
   }
-  fenced_ = true;
-  leased_ns_ = host_->loop(0)->now_ns();
-  const GroupTarget& target = topology().control->groups[fence->group];
+  leased_ns_ = scope_.now_ns();
   std::vector<uint32_t> nodes;
-  for (const ReplicaPlacement& replica : target.replicas) nodes.push_back(replica.node_number);
-  comparison_ = ShardComparison(nodes, fence->revision);
-  begin_step(InspectionStep::compare, nodes);
-  ask(target.former);  // they may still hold the shard
-}
-
-void Verification::begin_step(InspectionStep step, std::vector<uint32_t> nodes) {
-  step_ = step;
-  step_began_ns_ = host_->loop(0)->now_ns();
-  pending_ = std::move(nodes);
-  in_flight_.clear();
-  replaced_ = 0;
-  ask(pending_);
-}
-
-void Verification::ask(const std::vector<uint32_t>& nodes) {
-  for (const uint32_t node : nodes) {
-    if (in_flight_.contains(node) || !reachable(node)) continue;
-    const auto encode = [this](uint64_t id) {
-      return encode_view_digest_request({id, fence_, group_, step_});
-    };
-    const auto replied = [this, node](ByteView reply) {
-      uint64_t id = 0;
-      Inspection response;
-      if (!decode_view_digest_reply(reply, &id, &response)) return false;
-      inspected(node, response);
-      return true;
-    };
-    PeerRpc::Call call =
-        rpc_->call({node, MessageType::view_digest_reply, host_->loop(0)->now_ns() + kDigestNs,
-                    encode, replied, [this, node](RpcFailure) { in_flight_.erase(node); }});
-    if (call) in_flight_[node] = std::move(call);
+  for (const ReplicaPlacement& replica : topology().control->groups[group_].replicas) {
+    nodes.push_back(replica.node_number);
   }
+  comparison_ = ShardComparison(nodes, fence->revision);
+  co_await run_step(InspectionStep::compare, nodes);
+  const ShardVerdict verdict = comparison_.verdict();
+  if (over() || (has_split() && verdict.differing.empty())) co_return std::nullopt;
+  if (has_split()) co_return kSplitSinceCompared;
+  if (may_repeat && comparison_.needs_new_fence() && verdict.corrupt.empty()) {
+    co_return std::nullopt;
+  }
+  co_return co_await resolve_difference(verdict);
+}
+
+Async<std::string> Verification::resolve_difference(ShardVerdict verdict) {
+  const bool majority = comparison_.is_majority(verdict.agreeing);
+  if (majority) notify(InspectionStep::clear, verdict.agreeing);
+  if (verdict.differing.empty()) co_return "";
+  notify(majority ? InspectionStep::outvote : InspectionStep::report, verdict.differing);
+  if (!majority) co_return "no majority agrees, so the correct replica cannot be determined";
+  if (trigger_ == VerifyTrigger::schedule) {
+    co_return "not replaced by a scheduled run: greyctl cluster verify replaces it";
+  }
+  // Replicas can agree because one copied the other's corruption, so agreement proves nothing.
+  const auto is_confirmed = [&] {
+    return comparison_.is_majority(comparison_.confirmed(verdict.agreeing));
+  };
+  if (!is_confirmed()) co_await run_step(InspectionStep::confirm, verdict.agreeing);
+  if (has_split()) co_return kSplitSinceCompared;
+  if (!is_confirmed()) {
+    co_return std::string(
+        "not replaced: the majority's storage engines did not confirm their checksums; see the "
+        "logs of those nodes, and upgrade any that run an earlier release");
+  }
+  const size_t replaced = co_await run_step(InspectionStep::replace, verdict.differing);
+  if (has_split()) co_return kSplitSinceCompared;
+  co_return replaced == verdict.differing.size()
+      ? "it is rebuilt from the majority; its data was saved as a backup file in the "
+        "node's quarantine directory"
+      : "not replaced: the node did not save a copy of its data and begin the "
+        "rebuild; see its log, and upgrade it if it runs an earlier release";
+}
+
+// Asks the nodes until all have responded or there is no hope. Returns how many confirmed the step.
+Async<size_t> Verification::run_step(InspectionStep kind, std::vector<uint32_t> nodes) {
+  assert(kind != InspectionStep::replace || trigger_ == VerifyTrigger::request);
+  const uint64_t began_ns = scope_.now_ns();
+  Step step;
+  step.kind = kind;
+  step.pending = std::move(nodes);
+  const auto ask_each = [&](const std::vector<uint32_t>& some) {
+    for (const uint32_t node : some) scope_.spawn(ask(&step, node));
+  };
+  ask_each(step.pending);
+  // Former replicas may still hold the shard.
+  if (kind == InspectionStep::compare) ask_each(topology().control->groups[group_].former);
+  while (true) {
+    const bool is_complete = co_await scope_.wait(&step.completed, scope_.now_ns() + kCompareNs);
+    if (is_complete || over()) break;
+    const uint64_t now_ns = scope_.now_ns();
+    if (now_ns - leased_ns_ >= kRenewViewsNs) {
+      leased_ns_ = now_ns;
+      views_->lease_everywhere(fence_, FrozenViews::kLeaseNs, topology());
+    }
+    const bool hope =
+        !has_split() && now_ns - began_ns <= kBehindNs &&
+        std::ranges::any_of(step.pending, [this](uint32_t node) { return reachable(node); });
+    if (!hope && step.in_flight.empty()) break;
+    ask_each(step.pending);
+  }
+  co_await scope_.join();
+  co_return step.confirmations;
+}
+
+Async<> Verification::ask(Step* step, uint32_t node) {
+  if (!reachable(node) || !step->in_flight.insert(node).second) co_return;
+  const std::string request = encode_view_digest_request({0, fence_, group_, step->kind});
+  Inspection response;
+  const auto accept = [&response](uint32_t, ByteView reply) {
+    uint64_t id = 0;
+    return decode_view_digest_reply(reply, &id, &response);
+  };
+  const RpcOutcome outcome =
+      co_await rpc_->ask_peer(&scope_, node, request, scope_.now_ns() + kDigestNs, accept);
+  step->in_flight.erase(node);
+  if (outcome != RpcOutcome::replied) co_return;
+  if (step->kind == InspectionStep::compare) {
+    comparison_.record(node, response);
+    step->pending = comparison_.pending();
+  } else if (response.digest.status != ViewPageStatus::busy) {
+    std::erase(step->pending, node);
+    if (step->kind == InspectionStep::confirm) comparison_.confirm(node, response.confirmed);
+    if (response.confirmed) ++step->confirmations;
+  }
+  if (step->pending.empty() && step->in_flight.empty()) step->completed.notify();
 }
 
 // The responses are ignored. The null fence keeps earlier releases from taking a digest.
@@ -120,80 +194,8 @@ void Verification::notify(InspectionStep step, const std::vector<uint32_t>& node
   }
 }
 
-void Verification::inspected(uint32_t node, const Inspection& response) {
-  in_flight_.erase(node);
-  if (step_ == InspectionStep::compare) {
-    comparison_.record(node, response);
-    pending_ = comparison_.pending();
-  } else if (response.digest.status != ViewPageStatus::busy) {
-    std::erase(pending_, node);
-    if (step_ == InspectionStep::confirm) comparison_.confirm(node, response.confirmed);
-    if (step_ == InspectionStep::replace && response.confirmed) ++replaced_;
-  }
-  if (pending_.empty() && in_flight_.empty()) end_step();
-}
-
-void Verification::tick() {
-  if (over_ || self_) return;
-  if (!fenced_) return next_shard();
-  const uint64_t now_ns = host_->loop(0)->now_ns();
-  if (now_ns - leased_ns_ >= kRenewViewsNs) {
-    leased_ns_ = now_ns;
-    checks_->lease(fence_, FrozenViews::kLeaseNs);
-  }
-  const bool hope =
-      !has_split() && now_ns - step_began_ns_ <= kBehindNs &&
-      std::ranges::any_of(pending_, [this](uint32_t node) { return reachable(node); });
-  if (!hope && in_flight_.empty()) return end_step();
-  ask(pending_);
-}
-
-// The children were copied from the parent's leader, so a difference is still worth a report.
-void Verification::end_step() {
-  if (has_split() && comparison_.verdict().differing.empty()) return release_fence();
-  if (has_split()) {
-    return finish_shard("the shard has since been split, and its children have its leader's data");
-  }
-  if (step_ == InspectionStep::compare) return compared();
-  if (step_ == InspectionStep::confirm) return resolve_difference();
-  finish_shard(replaced_ == comparison_.verdict().differing.size()
-                   ? "it is rebuilt from the majority; its data was saved as a backup file in the "
-                     "node's quarantine directory"
-                   : "not replaced: the node did not save a copy of its data and begin the "
-                     "rebuild; see its log, and upgrade it if it runs an earlier release");
-}
-
-void Verification::compared() {
-  const ShardVerdict verdict = comparison_.verdict();
-  const bool repeat = comparison_.needs_new_fence() && verdict.corrupt.empty();
-  if (repeat && attempts_ < kMostFences) return release_fence();
-  const bool majority = comparison_.is_majority(verdict.agreeing);
-  if (majority) notify(InspectionStep::clear, verdict.agreeing);
-  if (verdict.differing.empty()) return finish_shard("");
-  notify(majority ? InspectionStep::outvote : InspectionStep::report, verdict.differing);
-  if (!majority)
-    return finish_shard("no majority agrees, so the correct replica cannot be determined");
-  if (trigger_ == VerifyTrigger::schedule) {
-    return finish_shard("not replaced by a scheduled run: greyctl cluster verify replaces it");
-  }
-  resolve_difference();
-}
-
-// Replicas can agree because one copied the other's corruption, so agreement alone proves nothing.
-void Verification::resolve_difference() {
-  const ShardVerdict verdict = comparison_.verdict();
-  if (comparison_.is_majority(comparison_.confirmed(verdict.agreeing))) {
-    return begin_step(InspectionStep::replace, verdict.differing);
-  }
-  if (step_ == InspectionStep::compare)
-    return begin_step(InspectionStep::confirm, verdict.agreeing);
-  finish_shard(
-      "not replaced: the majority's storage engines did not confirm their checksums; see the logs "
-      "of those nodes, and upgrade any that run an earlier release");
-}
-
 // `difference` says what was done about the replicas that differ.
-void Verification::finish_shard(const std::string& difference) {
+void Verification::record_shard(const std::string& difference) {
   const ShardVerdict verdict = comparison_.verdict();
   if (!verdict.differing.empty()) {
     ++different_;
@@ -210,10 +212,7 @@ void Verification::finish_shard(const std::string& difference) {
     found(false, verdict.silent, "unreachable, lagging, or unable to read its data");
   }
   if (findings_.empty() || findings_.back().shard != shard()) ++equal_;
-  release_fence();
   ++checked_;
-  next_slot_ = end_slot_;
-  next_shard();
 }
 
 void Verification::found(bool different, std::vector<uint32_t> nodes, std::string why) {
@@ -222,12 +221,6 @@ void Verification::found(bool different, std::vector<uint32_t> nodes, std::strin
   log_line(host_, different ? LogLevel::error : LogLevel::warning, "shard ", shard(),
            different ? ": a replica differs:" : ": replicas were not compared:", names, ": ", why);
   findings_.push_back({shard(), different, std::move(nodes), std::move(why)});
-}
-
-void Verification::release_fence() {
-  checks_->lease(fence_, 0);
-  fenced_ = false;
-  in_flight_.clear();
 }
 
 std::string Verification::json() const {
@@ -242,7 +235,7 @@ std::string Verification::json() const {
   }
   const ShardMap& map = topology().map;
   const uint32_t left = next_slot_ == kSlots ? 0 : map.shards() - map.index_of_slot(next_slot_);
-  return json::serialize(json::object{{"state", over_ ? "done" : "running"},
+  return json::serialize(json::object{{"state", over() ? "done" : "running"},
                                       {"started_at_ms", started_ms_},
                                       {"shards",
                                        {{"total", checked_ + left},

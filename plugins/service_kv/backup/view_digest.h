@@ -2,11 +2,7 @@
 #ifndef GREY_SERVICE_KV_VIEW_DIGEST_H_
 #define GREY_SERVICE_KV_VIEW_DIGEST_H_
 
-#include <atomic>
-#include <functional>
-
 #include "backup/view_page.h"
-#include "grey/glue/ref.h"
 #include "grey/storage.h"
 
 namespace grey::kv {
@@ -20,10 +16,8 @@ struct ViewDigest {
   bool operator==(const ViewDigest&) const = default;
 };
 
-// Reads all of it, at 64 MiB a second at most. `done` once on `loop`, which is the view's; soon
-// after `stop` was set, with `busy`.
-void digest_view(Loop* loop, Ref<StorageView> view, const std::atomic<bool>* stop,
-                 std::function<void(Status, ViewDigest)> done);
+// Reads all of it, at 64 MiB a second at most. On the view's loop. A stopped scope gives `busy`.
+Async<Status> digest_view(Scope* scope, StorageView* view, ViewDigest* digest);
 
 }  // namespace grey::kv
 

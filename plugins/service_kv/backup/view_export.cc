@@ -1,6 +1,7 @@
 #include "backup/view_export.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -8,6 +9,7 @@
 #include "backup/view_page.h"
 #include "grey/backup/writer.h"
 #include "layout/placement.h"
+#include "runtime/loops.h"
 #include "shard/revision.h"
 
 namespace grey::kv {
@@ -67,69 +69,53 @@ backup::Heading export_heading(Router* router, uint32_t group, StorageView* view
   return heading;
 }
 
-// Alternates between reading a page on the loop and writing it on a worker. Deletes itself.
-class ViewExporter final : public Task {
+// The file of an export. Its methods block.
+class ExportFile {
  public:
-  ViewExporter(Router* router, FencedView view, uint32_t shard, ExportKind kind,
-               const std::atomic<bool>* stop, ExportDone done)
-      : host_(router->host()),
-        loop_(router->own_loop()),
-        view_(std::move(view)),
+  ExportFile(Files* files, backup::Heading heading, uint32_t shard, uint32_t position,
+             ExportKind kind)
+      : files_(files),
         shard_(shard),
-        position_(router->map().index_of_slot(router->map().slots(group_of_shard(shard)).begin)),
+        position_(position),
         kind_(kind),
-        stop_(stop),
-        done_(std::move(done)),
-        heading_(export_heading(router, group_of_shard(shard), view_.view.get())),
+        heading_(std::move(heading)),
         path_(std::string(kExportDirectory) + "/shard-" + std::to_string(shard) + "-" +
               std::to_string(heading_.taken_ms) +
-              (kind == ExportKind::corrupt ? kCorruptSuffix : ".backup")),
-        timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
+              (kind == ExportKind::corrupt ? kCorruptSuffix : ".backup")) {}
 
-  void run() noexcept override {
-    read_view_page(host_, loop_, view_, position_, after_, [this](const ViewPage& page) {
-      retries_ = page.status == ViewPageStatus::busy ? retries_ + 1 : 0;
-      const bool busy = retries_ != 0 && retries_ < kMaxExportRetries && !stop_->load();
-      if (!busy && submit(host_->workers(), [this, page] { store(page); })) return;
-      timer_->arm(loop_->now_ns() + kExportRetryNs);
-    });
+  const std::string& path() const { return path_; }
+
+  // Returns the result of the export, or nothing if it needs another page.
+  std::optional<Status> store(const ViewPage& page, bool is_cancelled) {
+    Status status = is_cancelled ? make_status(StatusCode::cancelled) : ok_status();
+    if (status.ok() && !file_) status = create();
+    if (status.ok()) status = add(page);
+    if (status.ok() && page.more) return std::nullopt;
+    if (status.ok()) status = commit();
+    if (status.ok() && kind_ == ExportKind::corrupt) prune();
+    file_ = {};
+    if (!status.ok()) (void)files_->remove(partial_path().c_str());
+    return status;
   }
 
  private:
   std::string partial_path() const { return path_ + ".partial"; }
 
-  void store(const ViewPage& page) {
-    Status status = stop_->load() ? make_status(StatusCode::cancelled) : ok_status();
-    if (status.ok() && !file_) status = create();
-    if (status.ok()) status = add(page);
-    if (status.ok() && page.more) return post(loop_, [this] { run(); });
-    if (status.ok()) status = commit();
-    if (status.ok() && kind_ == ExportKind::corrupt) prune();
-    file_ = {};
-    if (!status.ok()) (void)host_->files()->remove(partial_path().c_str());
-    post(loop_, [this, status] {
-      view_ = {};
-      done_(status, path_);
-      delete this;
-    });
-  }
-
   void prune() {
-    const CorruptCopies copies(host_->files(), shard_);
+    const CorruptCopies copies(files_, shard_);
     for (const std::string& path : copies.complete) {
-      if (path != copies.complete.front() && path != path_)
-        (void)host_->files()->remove(path.c_str());
+      if (path != copies.complete.front() && path != path_) (void)files_->remove(path.c_str());
     }
   }
 
   Status create() {
     if (kind_ == ExportKind::corrupt) {
-      const CorruptCopies left_by_crash(host_->files(), shard_);
-      for (const auto& path : left_by_crash.partial) (void)host_->files()->remove(path.c_str());
+      const CorruptCopies left_by_crash(files_, shard_);
+      for (const auto& path : left_by_crash.partial) (void)files_->remove(path.c_str());
     }
     File* file = nullptr;
-    Status status = host_->files()->make_directory(kExportDirectory);
-    if (status.ok()) status = host_->files()->open(partial_path().c_str(), kFileCreate, &file);
+    Status status = files_->make_directory(kExportDirectory);
+    if (status.ok()) status = files_->open(partial_path().c_str(), kFileCreate, &file);
     file_ = Ref<File>::adopt(file);
     return status.ok() ? append(writer_.begin(heading_)) : status;
   }
@@ -137,7 +123,6 @@ class ViewExporter final : public Task {
   Status add(const ViewPage& page) {
     const Status unreadable = make_status(StatusCode::failed, "the replica cannot be read");
     if (page.status != ViewPageStatus::ok) return page.fault.ok() ? unreadable : page.fault;
-    after_ = page.last;
     if (page.part.empty()) return ok_status();
     uint32_t shard = 0;
     backup::Totals part;
@@ -152,50 +137,70 @@ class ViewExporter final : public Task {
     for (uint32_t shard = 0; shard < heading_.shards; ++shard) {
       tail += writer_.end_of_shard(shard, shard == position_ ? totals_ : backup::Totals{});
     }
-    Files* files = host_->files();
     Status status = append(tail + writer_.end(totals_));
     if (status.ok()) status = file_->sync();
-    if (status.ok()) status = files->rename(partial_path().c_str(), path_.c_str());
-    if (status.ok()) status = files->sync_directory(kExportDirectory);
-    return status.ok() ? files->sync_directory(".") : status;
+    if (status.ok()) status = files_->rename(partial_path().c_str(), path_.c_str());
+    if (status.ok()) status = files_->sync_directory(kExportDirectory);
+    return status.ok() ? files_->sync_directory(".") : status;
   }
 
   Status append(const std::string& bytes) {
     // The replacements need space too: this shard's, and those of other corrupt shards.
     uint64_t needed = kExportReserveBytes + totals_.bytes;
-    if (kind_ == ExportKind::corrupt) needed += CorruptCopies(host_->files(), shard_).bytes;
+    if (kind_ == ExportKind::corrupt) needed += CorruptCopies(files_, shard_).bytes;
     uint64_t available = 0;
-    if (host_->files()->free_bytes(&available).ok() && available < needed) {
+    if (files_->free_bytes(&available).ok() && available < needed) {
       return make_status(StatusCode::no_space,
                          "too little disk space would be left for the rebuild");
     }
     return file_->write(std::exchange(size_, size_ + bytes.size()), view_of(bytes));
   }
 
-  Host* host_;
-  Loop* loop_;
-  FencedView view_;
+  Files* const files_;
   const uint32_t shard_;
   const uint32_t position_;  // in the file
   const ExportKind kind_;
-  const std::atomic<bool>* stop_;
-  ExportDone done_;
   const backup::Heading heading_;
   const std::string path_;
-  Ref<Timer> timer_;
   Ref<File> file_;
   uint64_t size_ = 0;
-  uint32_t retries_ = 0;
-  std::string after_;
   backup::Writer writer_;
   backup::Totals totals_;
 };
 
 }  // namespace
 
-void export_view(Router* router, const FencedView& view, uint32_t shard, ExportKind kind,
-                 const std::atomic<bool>* stop, ExportDone done) {
-  router->own_loop()->post(new ViewExporter(router, view, shard, kind, stop, std::move(done)));
+Async<Status> export_view(Router* router, FencedView view, uint32_t shard, ExportKind kind,
+                          std::string* path) {
+  Host* host = router->host();
+  Scope* scope = router->calls();
+  const uint32_t group = group_of_shard(shard);
+  const uint32_t position = router->map().index_of_slot(router->map().slots(group).begin);
+  ExportFile file(host->files(), export_heading(router, group, view.view.get()), shard, position,
+                  kind);
+  *path = file.path();
+  std::optional<Status> result;
+  std::string after;
+  uint32_t retries = 0;
+  while (!result) {
+    const ViewPage page =
+        co_await read_view_page(host, scope, view, position, after, PageForm::backup, kAllSlots);
+    retries = page.status == ViewPageStatus::busy ? retries + 1 : 0;
+    const bool is_cancelled = scope->stopping();
+    const auto store = [&] { result = file.store(page, is_cancelled); };
+    bool is_stored = false;
+    if (retries == 0 || retries >= kMaxExportRetries || is_cancelled) {
+      is_stored = co_await on_worker(scope->loop(), host->workers(), store);
+    }
+    if (is_stored) {
+      after = page.last;
+    } else if (is_cancelled) {
+      store();  // only removes the file; a stopped scope cannot sleep until a worker is free
+    } else {
+      co_await scope->sleep(kExportRetryNs);
+    }
+  }
+  co_return *result;
 }
 
 }  // namespace grey::kv

@@ -3,8 +3,6 @@
 #ifndef GREY_SERVICE_KV_VIEW_EXPORT_H_
 #define GREY_SERVICE_KV_VIEW_EXPORT_H_
 
-#include <atomic>
-#include <functional>
 #include <string>
 
 #include "request/router.h"
@@ -17,11 +15,9 @@ namespace grey::kv {
 enum class ExportKind { differing, corrupt };
 
 // Ok: the file at `path`, relative to the data directory, is complete and durable.
-using ExportDone = std::function<void(Status, const std::string& path)>;
-
-// On the loop of `router`, which owns the view. `done` is called once, soon after `stop` is set.
-void export_view(Router* router, const FencedView& view, uint32_t shard, ExportKind kind,
-                 const std::atomic<bool>* stop, ExportDone done);
+// On the loop of `router`, which owns the view. It is cancelled when the router stops.
+Async<Status> export_view(Router* router, FencedView view, uint32_t shard, ExportKind kind,
+                          std::string* path);
 
 }  // namespace grey::kv
 

@@ -2,12 +2,12 @@
 #ifndef GREY_SERVICE_KV_VIEW_PAGE_H_
 #define GREY_SERVICE_KV_VIEW_PAGE_H_
 
-#include <functional>
 #include <string>
 
 #include "grey/backup/part.h"
 #include "grey/host.h"
 #include "layout/slots.h"
+#include "runtime/scope.h"
 #include "shard/fence.h"
 #include "shard/value_record.h"
 
@@ -42,17 +42,20 @@ struct ViewPage {
   Status fault = ok_status();  // of the read; not sent to other nodes
 };
 
+inline ViewPage unreadable_page(Status status) {
+  return {status_of(status.code), false, {}, {}, status};
+}
+
 // Reads what stands behind the engine key `after` ("": from the beginning), about half a MiB of it
-// or one value. Packed on a worker. `done` once, on `loop`, perhaps inside the call.
-void read_view_page(Host* host, Loop* loop, const FencedView& view, uint32_t shard,
-                    std::string after, std::function<void(ViewPage)> done,
-                    PageForm form = PageForm::backup, SlotRange slots = kAllSlots);
+// or one value. Packed on a worker. On the view's loop.
+Async<ViewPage> read_view_page(Host* host, Scope* scope, FencedView view, uint32_t shard,
+                               std::string after, PageForm form, SlotRange slots);
 
 // A key as a base or an increment has it. It borrows from the arguments.
 backup::Item link_item(ByteView engine_key, const ValueRecord& record);
-// Makes the builder's items the page's part, on a worker. `done` as for read_view_page().
-void pack_view_page(Host* host, Loop* loop, uint32_t shard, backup::PartBuilder builder,
-                    ViewPage page, std::function<void(ViewPage)> done);
+// Makes the builder's items the page's part, on a worker.
+Async<ViewPage> pack_view_page(Host* host, Loop* loop, uint32_t shard, backup::PartBuilder builder,
+                               ViewPage page);
 
 }  // namespace grey::kv
 

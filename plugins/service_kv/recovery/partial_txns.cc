@@ -43,34 +43,30 @@ void PartialTxns::report(const PartialTxn& txn) {
 void PartialTxns::enqueue(const PartialTxn& txn) {
   const bool queued = std::ranges::find(unwritten_, txn.id, &PartialTxn::id) != unwritten_.end();
   // One more than can be listed is enough to record that there are more.
-  if (stopped_ || queued || unwritten_.size() > kListedPartialTxns) return;
+  if (queued || unwritten_.size() > kListedPartialTxns) return;
   unwritten_.push_back(txn);
-  if (unwritten_.size() == 1) write();
+  if (unwritten_.size() == 1) scope_.spawn(write());
 }
 
-void PartialTxns::write() {
+Async<> PartialTxns::write() {
   Identity own{};
   own.struct_size = sizeof(own);
   host_->identity(&own);
-  const auto edit = [txns = unwritten_, node = std::string(own.node_id)](ControlState* state) {
-    bool changed = false;
-    for (const PartialTxn& txn : txns) changed = record_partial_txn(state, txn, node) || changed;
-    return changed;
-  };
-  const auto done = [this, count = std::ssize(unwritten_)](KvCode code) {
-    if (stopped_) return;
+  const std::string node = own.node_id;
+  while (!unwritten_.empty() && !scope_.stopping()) {
+    const std::vector<PartialTxn> txns = unwritten_;
+    const auto edit = [&](ControlState* state) {
+      bool changed = false;
+      for (const PartialTxn& txn : txns) changed = record_partial_txn(state, txn, node) || changed;
+      return changed;
+    };
+    const KvCode code =
+        co_await control_->writer()->change(edit, scope_.now_ns() + kPartialTxnWriteNs);
     // These failures are permanent and immediate. Others come at the deadline.
     if (code == KvCode::ok || code == KvCode::internal || code == KvCode::starting) {
-      unwritten_.erase(unwritten_.begin(), unwritten_.begin() + count);
+      unwritten_.erase(unwritten_.begin(), unwritten_.begin() + std::ssize(txns));
     }
-    if (!unwritten_.empty()) write();
-  };
-  control_->writer()->change(edit, host_->loop(0)->now_ns() + kPartialTxnWriteNs, done);
-}
-
-void PartialTxns::stop(Stopped stopped) {
-  stopped_ = true;
-  stopped();
+  }
 }
 
 }  // namespace grey::kv

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "grey/host.h"
 #include "request/txn_shared.h"
 #include "runtime/component.h"
 
@@ -20,23 +21,21 @@ inline constexpr size_t kListedPartialTxns = 5;
 bool record_partial_txn(ControlState* state, const PartialTxn& txn, const std::string& node);
 
 // On loop 0, except for report().
-class PartialTxns final : public Component {
+class PartialTxns final : public JobComponent {
  public:
-  PartialTxns(Host* host, Control* control) : host_(host), control_(control) {}
+  PartialTxns(Host* host, Control* control)
+      : JobComponent(host->loop(0)), host_(host), control_(control) {}
 
   // Logs the transaction with its key, and records it without. Any loop.
   void report(const PartialTxn& txn);
 
-  void stop(Stopped stopped) override;
-
  private:
   void enqueue(const PartialTxn& txn);
-  void write();
+  Async<> write();
 
   Host* const host_;
   Control* const control_;
   std::vector<PartialTxn> unwritten_;  // a write is in flight unless it is empty
-  bool stopped_ = false;
 };
 
 }  // namespace grey::kv

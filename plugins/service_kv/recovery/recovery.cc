@@ -52,15 +52,16 @@ Document apply_progress(const RecoveryPlan& plan, const ApplyStep& step) {
 }  // namespace
 
 Recovery::Recovery(RouterShared* shared, Control* control, const UnknownMembers* unknown)
-    : shared_(shared),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       control_(control),
       unknown_(unknown),
-      loop_(shared->host->loop(0)),
-      surveyor_(shared, control),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {}
+      surveyor_(&scope_, shared, control) {}
 
 void Recovery::add_actions(AdminTable* actions) {
-  const auto run = [this](const VerbRequest& verb, const Done& done) { request(verb, done); };
+  const auto run = [this](const VerbRequest& verb, const AdminOperation::Respond& done) {
+    scope_.spawn(serve(verb), done);
+  };
   actions->insert({
       {"recover/plan", {KvPermission::cluster_write, AdminKind::recovery, run}},
       {"recover/apply", {KvPermission::cluster_write, AdminKind::recovery, run}},
@@ -75,28 +76,28 @@ void Recovery::set_topology(const std::shared_ptr<const Topology>& topology) {
   surveyor_.set_topology(topology_);
 }
 
-void Recovery::request(const VerbRequest& request, Done done) {
+Async<Document> Recovery::serve(VerbRequest request) {
   if (!topology_ || shared_->draining) {
-    return done(error_document(503, "starting",
-                               "this node is not serving as a member; use a surviving node", true));
+    co_return error_document(503, "starting",
+                             "this node is not serving as a member; use a surviving node", true);
   }
   // Checked before any survey, because older builds do not know its messages.
   const char* own_id = topology_->node_id(topology_->own_number);
   if (const Objection level = check_recovery_level(own_id, surveyor_.level())) {
-    return done(unsafe(level.message));
+    co_return unsafe(level.message);
   }
-  if (request.name == "recover/plan") return start_plan(request, std::move(done));
-  if (action_name(request.name) == "recover/apply") return start_apply(request, std::move(done));
+  if (request.name == "recover/plan") co_return co_await serve_plan(request);
+  if (action_name(request.name) == "recover/apply") co_return co_await serve_apply(request);
   if (is_preview(request)) {
-    return done(preview_document(!unacknowledged_recoveries(*topology_->control).empty()));
+    co_return preview_document(!unacknowledged_recoveries(*topology_->control).empty());
   }
-  acknowledge(request, std::move(done));
+  co_return co_await acknowledge(request.deadline_ns);
 }
 
-void Recovery::start_plan(const VerbRequest& request, Done done) {
+Async<Document> Recovery::serve_plan(const VerbRequest& request) {
   const std::vector<std::string> lost = node_ids_in(fields_of(request.body)["lost"]);
-  if (lost.empty()) return done(bad_recovery_request("\"lost\" must be a list of node ids"));
-  const auto evaluate = [this, lost](const Survey& survey) -> Response {
+  if (lost.empty()) co_return bad_recovery_request("\"lost\" must be a list of node ids");
+  const auto evaluate = [&](const Survey& survey) -> Response {
     const std::string doubt = unknown_->doubt(shared_->routers[0].get());
     if (!doubt.empty()) return {unsafe(doubt)};
     RecoveryPlan plan;
@@ -104,26 +105,27 @@ void Recovery::start_plan(const VerbRequest& request, Done done) {
     if (objection) return {unsafe(objection.message), !objection.transient};
     return {{200, json::serialize(plan_to_json(plan))}, true};
   };
-  enqueue(evaluate, request.deadline_ns, std::move(done));
+  co_return co_await evaluate_surveys(evaluate, request.deadline_ns);
 }
 
-void Recovery::start_apply(const VerbRequest& request, Done done) {
+Async<Document> Recovery::serve_apply(const VerbRequest& request) {
   json::object fields = fields_of(request.body);
   std::optional<RecoveryPlan> plan = plan_from_json(fields["plan"]);
   if (!plan) {
-    return done(bad_recovery_request(
-        "the plan is malformed or was edited; make a new one with greyctl recover plan"));
+    co_return bad_recovery_request(
+        "the plan is malformed or was edited; make a new one with greyctl recover plan");
   }
   if (text_at(fields, "confirm") != plan_digest(*plan)) {
-    return done(
-        unsafe("--confirm does not match the plan; pass the digest that greyctl recover "
-               "plan printed for it"));
+    co_return unsafe(
+        "--confirm does not match the plan; pass the digest that greyctl recover "
+        "plan printed for it");
   }
-  auto evaluate = [this, plan = std::move(*plan), accept_empty = flag_at(fields, "accept_empty"),
-                   previews = is_preview(request)](const Survey& survey) {
-    return apply(survey, plan, accept_empty, previews);
+  const bool accept_empty = flag_at(fields, "accept_empty");
+  const bool previews = is_preview(request);
+  const auto evaluate = [&](const Survey& survey) {
+    return apply(survey, *plan, accept_empty, previews);
   };
-  enqueue(std::move(evaluate), request.deadline_ns, std::move(done));
+  co_return co_await evaluate_surveys(evaluate, request.deadline_ns);
 }
 
 Recovery::Response Recovery::apply(const Survey& survey, const RecoveryPlan& plan,
@@ -135,75 +137,61 @@ Recovery::Response Recovery::apply(const Survey& survey, const RecoveryPlan& pla
   if (previews) return {preview_document(!step.blockers.empty()), true};
   orders_.merge(step.orders);
   if (step.edit && !std::exchange(editing_, true)) {
-    control_->writer()->change(step.edit, loop_->now_ns() + kRecoveryEditNs,
-                               [this](KvCode) { editing_ = false; });
+    scope_.spawn(control_->writer()->change(step.edit, scope_.now_ns() + kRecoveryEditNs),
+                 [this](KvCode) { editing_ = false; });
   }
   return {apply_progress(plan, step), step.blockers.empty()};
 }
 
-void Recovery::acknowledge(const VerbRequest& request, Done done) {
-  auto found = std::make_shared<bool>(false);
-  const auto edit = [found](ControlState* state) {
+Async<Document> Recovery::acknowledge(uint64_t deadline_ns) {
+  bool found = false;
+  const auto edit = [&found](ControlState* state) {
     const bool changed = acknowledge_recoveries(state);
-    *found = *found || changed;
+    found = found || changed;
     return changed;
   };
+  const KvCode code = co_await control_->writer()->change(edit, deadline_ns);
+  if (code != KvCode::ok || scope_.stopping()) {
+    co_return recovery_interrupted("the control group did not confirm the change in time");
+  }
   // Waits for this node's copy of the control state, so that its next status lacks the report.
   const auto evaluate = [this, found](const Survey&) -> Response {
-    return {{200, json::serialize(json::object{{"acknowledged", *found}})},
+    return {{200, json::serialize(json::object{{"acknowledged", found}})},
             unacknowledged_recoveries(*topology_->control).empty()};
   };
-  control_->writer()->change(
-      edit, request.deadline_ns,
-      [this, evaluate, deadline_ns = request.deadline_ns, done = std::move(done)](KvCode code) {
-        if (code == KvCode::ok && timer_) return enqueue(evaluate, deadline_ns, done);
-        done(recovery_interrupted("the control group did not confirm the change in time"));
-      });
+  co_return co_await evaluate_surveys(evaluate, deadline_ns);
 }
 
-void Recovery::enqueue(Evaluate evaluate, uint64_t deadline_ns, Done done) {
-  pending_.push_back({std::move(evaluate),
-                      deadline_ns,
-                      std::move(done),
-                      {recovery_interrupted("the surviving nodes did not respond in time")}});
-  timer_->arm(loop_->now_ns());
-}
-
-void Recovery::run() noexcept {
-  respond();
-  // Orders are sent even if their request has timed out, so short timeouts still make progress.
-  if (pending_.empty() && orders_.empty()) return;
-  timer_->arm(loop_->now_ns() + kSurveyPauseNs);
-  if (surveyor_.busy()) return;
-  for (Pending& each : pending_) each.surveyed = true;
-  surveyor_.survey(std::exchange(orders_, {}), [this](const Survey& survey) { surveyed(survey); });
-}
-
-void Recovery::surveyed(const Survey& survey) {
-  for (Pending& each : pending_) {
-    if (each.surveyed) each.response = each.evaluate(survey);
+// Evaluates each survey that starts from now on, until the response is final.
+Async<Document> Recovery::evaluate_surveys(Evaluate evaluate, uint64_t deadline_ns) {
+  Response response{recovery_interrupted("the surviving nodes did not respond in time")};
+  const uint64_t earlier = surveys_started_;
+  ++requests_;
+  surveying_ ? requested_.notify() : scope_.spawn(keep_surveying());
+  while (!response.final && scope_.now_ns() < deadline_ns) {
+    // This can pass the deadline, so that a request with a short timeout still gives its orders.
+    const bool has_survey = co_await scope_.wait(&surveyed_, scope_.now_ns() + kSurveyPauseNs);
+    if (has_survey && surveys_started_ > earlier) response = evaluate(survey_);
+    if (scope_.stopping()) response = {recovery_interrupted("this node is stopping"), true};
   }
-  respond();
+  --requests_;
+  co_return std::move(response.document);
 }
 
-void Recovery::respond() {
-  for (auto each = pending_.begin(); each != pending_.end();) {
-    if (each->response.final || each->deadline_ns <= loop_->now_ns()) {
-      each->done(std::move(each->response.document));
-      each = pending_.erase(each);
-    } else {
-      ++each;
-    }
+// Orders are sent even if their request has timed out, so short timeouts still make progress.
+Async<> Recovery::keep_surveying() {
+  surveying_ = true;
+  while (!scope_.stopping() && (requests_ != 0 || !orders_.empty())) {
+    const uint64_t began_ns = scope_.now_ns();
+    ++surveys_started_;
+    RecoveryOrders orders = std::exchange(orders_, {});
+    survey_ = co_await surveyor_.survey(std::move(orders));
+    surveyed_.notify();
+    survey_ = {};
+    const uint64_t periods = (scope_.now_ns() - began_ns) / kSurveyPauseNs + 1;
+    co_await scope_.wait(&requested_, began_ns + periods * kSurveyPauseNs);
   }
-}
-
-void Recovery::stop(Stopped stopped) {
-  timer_ = {};
-  surveyor_.stop();
-  for (const Pending& each : std::exchange(pending_, {})) {
-    each.done(recovery_interrupted("this node is stopping"));
-  }
-  stopped();
+  surveying_ = false;
 }
 
 }  // namespace grey::kv

@@ -4,7 +4,6 @@
 #define GREY_SERVICE_KV_RECOVERY_RECOVERY_H_
 
 #include <functional>
-#include <list>
 #include <memory>
 #include <string_view>
 
@@ -19,17 +18,12 @@
 namespace grey::kv {
 
 // All methods run on loop 0.
-class Recovery final : public Component, private Task {
+class Recovery final : public JobComponent {
  public:
-  using Done = std::function<void(Document)>;
-
   Recovery(RouterShared* shared, Control* control, const UnknownMembers* unknown);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   void add_actions(AdminTable* actions);
-  // Calls `done` once, at about the deadline at the latest.
-  void request(const VerbRequest& request, Done done);
-  void stop(Stopped stopped) override;
 
  private:
   struct Response {
@@ -37,34 +31,29 @@ class Recovery final : public Component, private Task {
     bool final = false;  // otherwise it is sent only if the deadline comes before a better one
   };
   using Evaluate = std::function<Response(const Survey&)>;
-  // A request that is evaluated after each survey.
-  struct Pending {
-    Evaluate evaluate;
-    uint64_t deadline_ns;
-    Done done;
-    Response response;
-    bool surveyed = false;  // the current survey started after the request arrived
-  };
 
-  void start_plan(const VerbRequest& request, Done done);
-  void start_apply(const VerbRequest& request, Done done);
-  void acknowledge(const VerbRequest& request, Done done);
+  // Returns at about the deadline at the latest.
+  Async<Document> serve(VerbRequest request);
+  Async<Document> serve_plan(const VerbRequest& request);
+  Async<Document> serve_apply(const VerbRequest& request);
+  Async<Document> acknowledge(uint64_t deadline_ns);
   Response apply(const Survey& survey, const RecoveryPlan& plan, bool accept_empty, bool previews);
-  void enqueue(Evaluate evaluate, uint64_t deadline_ns, Done done);
-  void run() noexcept override;
-  void surveyed(const Survey& survey);
-  void respond();
+  Async<Document> evaluate_surveys(Evaluate evaluate, uint64_t deadline_ns);
+  Async<> keep_surveying();
 
   RouterShared* shared_;
   Control* control_;
   const UnknownMembers* unknown_;
-  Loop* loop_;
   std::shared_ptr<const Topology> topology_;
   Surveyor surveyor_;
-  std::list<Pending> pending_;
+  size_t requests_ = 0;  // that wait for surveys, which they share
+  Signal requested_;
+  bool surveying_ = false;
+  uint64_t surveys_started_ = 0;
+  Survey survey_;  // valid while surveyed_ is notified
+  Signal surveyed_;
   RecoveryOrders orders_;  // sent with the next survey
   bool editing_ = false;   // a change of the control state is in flight
-  Ref<Timer> timer_;       // null after stop()
 };
 
 }  // namespace grey::kv

@@ -1,7 +1,6 @@
 #include "reserved/stray_rename.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "grey/common/reserved_keys.h"
@@ -14,134 +13,106 @@ namespace {
 // Each holds a value, which no client's account covers.
 constexpr uint32_t kConcurrentRenames = 4;
 
-class StrayRenameJob final : public std::enable_shared_from_this<StrayRenameJob> {
- public:
-  StrayRenameJob(Router* router, StrayKeys keys, uint64_t deadline_ns,
-                 std::function<void(RenamedKeys)> done)
-      : router_(router),
-        waiting_(std::move(keys.revisions)),
-        deadline_ns_(deadline_ns),
-        done_(std::move(done)) {
-    const uint64_t now_ns = router->own_loop()->now_ns();
-    pause_ns_ = now_ns + (std::max(deadline_ns, now_ns) - now_ns) / 2;
-    result_.next = std::move(keys.next);
-  }
+// An interrupted attempt has left the same value, which does not expire sooner.
+bool is_earlier_copy(const Operation& existing, const Operation& original) {
+  constexpr uint64_t kReadDelayMs = 10'000;
+  const uint64_t ttl_ms = original.expires_ms;
+  const bool lasts =
+      existing.expires_ms == 0 || (ttl_ms != 0 && existing.expires_ms + kReadDelayMs >= ttl_ms);
+  return existing.code == KvCode::ok && existing.value.text() == original.value.text() && lasts;
+}
 
-  void proceed() {
-    while (running_ < kConcurrentRenames && !waiting_.empty() && result_.code == KvCode::ok &&
-           (!has_started_ || router_->own_loop()->now_ns() < pause_ns_)) {
-      has_started_ = true;
-      ++running_;
-      const auto next = waiting_.extract(waiting_.begin());
-      read_original({next.key(), next.mapped()});
+struct StrayRenameJob {
+  // From `pause_ns` on, it starts no further key.
+  Async<> work(uint64_t pause_ns) {
+    while (!waiting.empty() && result.code == KvCode::ok &&
+           (!has_started || router->own_loop()->now_ns() < pause_ns)) {
+      has_started = true;
+      const auto next = waiting.extract(waiting.begin());
+      co_await rename(next.key(), next.mapped());
     }
-    if (running_ != 0) return;
-    if (!waiting_.empty()) result_.next = waiting_.begin()->first;
-    done_(std::move(result_));
   }
 
- private:
-  struct Stray {
-    std::string key;
-    uint64_t revision;
-  };
+  Async<> rename(std::string key, uint64_t revision) {
+    const auto conflict = [&] { result.conflicts.push_back(key); };
+    const ShardReply original = co_await get(key);
+    if (!original || original->code == KvCode::not_found) co_return;
+    if (original->revision != revision) co_return conflict();
 
-  void read_original(const Stray& stray) {
-    get(stray.key, [this, stray](const Operation& original) {
-      if (original.code == KvCode::not_found) return end_one();
-      if (original.revision != stray.revision) return conflict(stray);
-      store_copy(stray, original.value, original.expires_ms);
-    });
-  }
-
-  void store_copy(const Stray& stray, const Buffer& value, uint64_t ttl_ms) {
-    const std::string name = renamed_key(stray.key);
+    const std::string name = renamed_key(key);
     Command put;
     put.type = CommandType::put;
     put.condition = KvCondition::missing;
     put.key = view_of(name);
-    put.value = value.view();
-    put.ttl_ms = ttl_ms;
-    write(OperationKind::put, put, [this, stray, name, value, ttl_ms](const Operation& stored) {
-      if (stored.code == KvCode::ok) return erase_original(stray);
-      // An interrupted attempt has left the same value, which does not expire sooner.
-      get(name, [this, stray, value, ttl_ms](const Operation& existing) {
-        constexpr uint64_t kReadDelayMs = 10'000;
-        const bool lasts = existing.expires_ms == 0 ||
-                           (ttl_ms != 0 && existing.expires_ms + kReadDelayMs >= ttl_ms);
-        const bool is_copy =
-            existing.code == KvCode::ok && existing.value.text() == value.text() && lasts;
-        is_copy ? erase_original(stray) : conflict(stray);
-      });
-    });
-  }
+    put.value = original->value.view();
+    put.ttl_ms = original->expires_ms;
+    const ShardReply stored = co_await write(OperationKind::put, put);
+    if (!stored) co_return;
+    if (stored->code != KvCode::ok) {
+      const ShardReply existing = co_await get(name);
+      if (!existing) co_return;
+      if (!is_earlier_copy(*existing, *original)) co_return conflict();
+    }
 
-  void erase_original(const Stray& stray) {
     Command erase;
     erase.type = CommandType::erase;
     erase.condition = KvCondition::revision_is;
-    erase.revision = stray.revision;
-    erase.key = view_of(stray.key);
-    write(OperationKind::erase, erase, [this, stray](const Operation& erased) {
-      if (erased.code == KvCode::condition_failed && erased.revision != 0) return conflict(stray);
-      ++result_.count;
-      end_one();
-    });
+    erase.revision = revision;
+    erase.key = view_of(key);
+    const ShardReply erased = co_await write(OperationKind::erase, erase);
+    if (!erased) co_return;
+    if (erased->code == KvCode::condition_failed && erased->revision != 0) co_return conflict();
+    ++result.count;
   }
 
-  void get(const std::string& key, InternalCalls::Done next) {
+  Async<ShardReply> get(const std::string& key) {
     const Buffer payload = Buffer::copy_of(data_record_key(key));
-    call(OperationKind::get, payload, {payload.data() + 1, key.size()}, std::move(next));
+    return ask(OperationKind::get, payload, {payload.data() + 1, key.size()});
   }
 
-  void write(OperationKind kind, const Command& command, InternalCalls::Done next) {
+  Async<ShardReply> write(OperationKind kind, const Command& command) {
     const Buffer payload = encode_command(command);
     const uint8_t* key = payload.data() + payload.size() - command.key.size - command.value.size;
-    call(kind, payload, {key, command.key.size}, std::move(next));
+    return ask(kind, payload, {key, command.key.size});
   }
 
-  // `next` runs only for a result of the shard.
-  void call(OperationKind kind, const Buffer& payload, ByteView key, InternalCalls::Done next) {
-    InternalCall request{kind, router_->map().group_of(key), payload, deadline_ns_};
-    request.key = key;
-    router_->calls()->call(std::move(request), [self = shared_from_this(),
-                                                next = std::move(next)](const Operation& reply) {
-      if (reply.code == KvCode::ok || reply.code == KvCode::not_found ||
-          reply.code == KvCode::condition_failed) {
-        return next(reply);
-      }
-      self->result_.code = reply.code;
-      self->result_.message = *reply.message != '\0' ? reply.message : usual_message(reply.code);
-      self->end_one();
-    });
+  // Null: the shard gave no result, and the job has failed.
+  Async<ShardReply> ask(OperationKind kind, Buffer payload, ByteView key) {
+    InternalCall call{kind, router->map().group_of(key), std::move(payload), deadline_ns};
+    call.key = key;
+    ShardReply reply = co_await router->calls()->ask_shard(std::move(call));
+    const KvCode code = reply->code;
+    if (code == KvCode::ok || code == KvCode::not_found || code == KvCode::condition_failed) {
+      co_return reply;
+    }
+    result.code = code;
+    result.message = *reply->message != '\0' ? reply->message : usual_message(code);
+    co_return nullptr;
   }
 
-  void conflict(const Stray& stray) {
-    result_.conflicts.push_back(stray.key);
-    end_one();
-  }
-
-  void end_one() {
-    --running_;
-    proceed();
-  }
-
-  Router* const router_;
-  std::map<std::string, uint64_t> waiting_;
-  const uint64_t deadline_ns_;
-  const std::function<void(RenamedKeys)> done_;
-  uint64_t pause_ns_;  // from then on, it starts no further key
-  uint32_t running_ = 0;
-  bool has_started_ = false;
-  RenamedKeys result_;
+  Router* const router;
+  const uint64_t deadline_ns;
+  std::map<std::string, uint64_t> waiting;
+  bool has_started = false;
+  RenamedKeys result = {};
 };
 
 }  // namespace
 
+Async<RenamedKeys> rename_stray_keys(Router* router, StrayKeys keys, uint64_t deadline_ns) {
+  const uint64_t now_ns = router->own_loop()->now_ns();
+  const uint64_t pause_ns = now_ns + (std::max(deadline_ns, now_ns) - now_ns) / 2;
+  StrayRenameJob job{router, deadline_ns, std::move(keys.revisions)};
+  std::vector<Async<>> workers(kConcurrentRenames);
+  for (Async<>& worker : workers) worker = job.work(pause_ns);
+  co_await when_all(std::move(workers));
+  job.result.next = job.waiting.empty() ? keys.next : job.waiting.begin()->first;
+  co_return std::move(job.result);
+}
+
 void rename_stray_keys(Router* router, StrayKeys keys, uint64_t deadline_ns,
                        std::function<void(RenamedKeys)> done) {
-  std::make_shared<StrayRenameJob>(router, std::move(keys), deadline_ns, std::move(done))
-      ->proceed();
+  router->calls()->spawn(rename_stray_keys(router, std::move(keys), deadline_ns), std::move(done));
 }
 
 }  // namespace grey::kv

@@ -24,7 +24,8 @@ struct RenamedKeys {
   std::optional<std::string> next;  // no key from this one on was tried
 };
 
-// On the router's loop. Calls `done` once, possibly before it returns.
+// On the router's loop.
+Async<RenamedKeys> rename_stray_keys(Router* router, StrayKeys keys, uint64_t deadline_ns);
 void rename_stray_keys(Router* router, StrayKeys keys, uint64_t deadline_ns,
                        std::function<void(RenamedKeys)> done);
 

@@ -1,8 +1,9 @@
 #include "reserved/stray_scan.h"
 
 #include <algorithm>
-#include <memory>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "grey/common/reserved_keys.h"
 #include "grey/glue/prefix.h"
@@ -26,56 +27,43 @@ bool belongs_to_keyspace(std::string_view key, const ValueRecord& record) {
 }
 
 // Reads all shards at once, each page by page.
-class StrayScanJob final : public std::enable_shared_from_this<StrayScanJob> {
- public:
-  StrayScanJob(Router* router, StrayScan scan, std::function<void(StrayKeys)> done)
-      : router_(router), scan_(std::move(scan)), done_(std::move(done)) {
-    const uint64_t now_ns = router->own_loop()->now_ns();
-    pause_ns_ = now_ns + (std::max(scan_.deadline_ns, now_ns) - now_ns) / 3;
+struct StrayScanJob {
+  Async<> read_all(std::span<const uint32_t> groups, const std::string& from, uint32_t pages) {
+    std::vector<Async<>> shards;
+    for (const uint32_t group : groups) shards.push_back(read(group, from, pages));
+    return when_all(std::move(shards));
   }
 
-  void start() {
-    const std::string from = std::max(scan_.from, std::string(kKeyspacesBegin));
-    for (const uint32_t group : router_->map().live()) read(group, from, 0);
-  }
-
- private:
   // `pages`: how many in a row have been within one keyspace.
-  void read(uint32_t group, const std::string& from, uint32_t pages) {
+  Async<> read(uint32_t group, std::string from, uint32_t pages) {
     const std::string end = data_record_key(kKeyspacesEnd);
-    const std::string start = std::min(data_record_key(from), end);
-    ++reading_;
-    router_->calls()->call({OperationKind::records, group,
-                            encode_record_scan({view_of(start), view_of(end)}), scan_.deadline_ns},
-                           [self = shared_from_this(), from, pages](const Operation& reply) {
-                             self->replied(reply, from, pages);
-                             if (--self->reading_ == 0) self->done_(std::move(self->found_));
-                           });
-  }
-
-  void replied(const Operation& reply, const std::string& from, uint32_t pages) {
-    if (reply.code == kMoved) {
-      for (const uint32_t heir : router_->map().heirs_of(reply.group)) read(heir, from, pages);
-      return;
+    while (true) {
+      const std::string start = std::min(data_record_key(from), end);
+      const InternalCall call{OperationKind::records, group,
+                              encode_record_scan({view_of(start), view_of(end)}), scan.deadline_ns};
+      const ShardReply reply = co_await router->calls()->ask_shard(call);
+      if (reply->code == kMoved) break;
+      RecordPage page;
+      if (reply->code != KvCode::ok || !decode_record_page(reply->value.view(), &page)) {
+        found.code = reply->code == KvCode::ok ? KvCode::internal : reply->code;
+        found.message = "shard " + std::to_string(shard_of_group(group)) + ": " +
+                        (*reply->message != '\0' ? reply->message : usual_message(found.code));
+        co_return;
+      }
+      for (const ScanItem& item : page.items) examine(item, page.time);
+      if (!page.more || found.code != KvCode::ok) co_return;
+      std::string next = std::string(text_of(page.items.back().key).substr(1)) + '\0';
+      const std::string root(keyspace_root_of(next));
+      pages = !root.empty() && from.starts_with(root) ? pages + 1 : 0;
+      if (scan.is_sample && pages >= kSampledPagesPerKeyspace) {
+        found.has_skipped = true;
+        next = behind_prefix(root);
+      }
+      if (router->own_loop()->now_ns() >= pause_ns) end_before(next);
+      if (found.next && next >= *found.next) co_return;
+      from = std::move(next);
     }
-    RecordPage page;
-    if (reply.code != KvCode::ok || !decode_record_page(reply.value.view(), &page)) {
-      found_.code = reply.code == KvCode::ok ? KvCode::internal : reply.code;
-      found_.message = "shard " + std::to_string(shard_of_group(reply.group)) + ": " +
-                       (*reply.message != '\0' ? reply.message : usual_message(found_.code));
-      return;
-    }
-    for (const ScanItem& item : page.items) examine(item, page.time);
-    if (!page.more || found_.code != KvCode::ok) return;
-    std::string next = std::string(text_of(page.items.back().key).substr(1)) + '\0';
-    const std::string root(keyspace_root_of(next));
-    pages = !root.empty() && from.starts_with(root) ? pages + 1 : 0;
-    if (scan_.is_sample && pages >= kSampledPagesPerKeyspace) {
-      found_.has_skipped = true;
-      next = behind_prefix(root);
-    }
-    if (router_->own_loop()->now_ns() >= pause_ns_) end_before(next);
-    if (!found_.next || next < *found_.next) read(reply.group, next, pages);
+    co_await read_all(router->map().heirs_of(group), from, pages);
   }
 
   void examine(const ScanItem& item, ShardTime now) {
@@ -83,32 +71,38 @@ class StrayScanJob final : public std::enable_shared_from_this<StrayScanJob> {
     ValueRecord record;
     if (!decode_value_record(item.value, &record).ok() ||
         (record.expires_ms != 0 && record.expires_ms <= now) ||
-        (scan_.has_keyspaces && belongs_to_keyspace(key, record)) ||
-        (found_.next && key >= *found_.next)) {
+        (scan.has_keyspaces && belongs_to_keyspace(key, record)) ||
+        (found.next && key >= *found.next)) {
       return;
     }
-    found_.revisions.emplace(key, record.revision);
-    if (found_.revisions.size() > kMaxStrayKeys) end_before(found_.revisions.rbegin()->first);
+    found.revisions.emplace(key, record.revision);
+    if (found.revisions.size() > kMaxStrayKeys) end_before(found.revisions.rbegin()->first);
   }
 
   void end_before(std::string key) {
-    if (found_.next && *found_.next <= key) return;
-    found_.revisions.erase(found_.revisions.lower_bound(key), found_.revisions.end());
-    found_.next = std::move(key);
+    if (found.next && *found.next <= key) return;
+    found.revisions.erase(found.revisions.lower_bound(key), found.revisions.end());
+    found.next = std::move(key);
   }
 
-  Router* const router_;
-  const StrayScan scan_;
-  const std::function<void(StrayKeys)> done_;
-  uint64_t pause_ns_;  // from then on, no shard reads a further page
-  size_t reading_ = 0;
-  StrayKeys found_;
+  Router* const router;
+  const StrayScan& scan;
+  const uint64_t pause_ns;  // from then on, no shard reads a further page
+  StrayKeys found = {};
 };
 
 }  // namespace
 
+Async<StrayKeys> find_stray_keys(Router* router, StrayScan scan) {
+  const uint64_t now_ns = router->own_loop()->now_ns();
+  StrayScanJob job{router, scan, now_ns + (std::max(scan.deadline_ns, now_ns) - now_ns) / 3};
+  const std::string from = std::max(scan.from, std::string(kKeyspacesBegin));
+  co_await job.read_all(router->map().live(), from, 0);
+  co_return std::move(job.found);
+}
+
 void find_stray_keys(Router* router, const StrayScan& scan, std::function<void(StrayKeys)> done) {
-  std::make_shared<StrayScanJob>(router, scan, std::move(done))->start();
+  router->calls()->spawn(find_stray_keys(router, scan), std::move(done));
 }
 
 }  // namespace grey::kv

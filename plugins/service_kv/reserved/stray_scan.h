@@ -31,7 +31,8 @@ struct StrayKeys {
   bool has_skipped = false;
 };
 
-// On the router's loop. Every member must support kRecordScanLevel. Calls `done` once, later.
+// On the router's loop. Every member must support kRecordScanLevel.
+Async<StrayKeys> find_stray_keys(Router* router, StrayScan scan);
 void find_stray_keys(Router* router, const StrayScan& scan, std::function<void(StrayKeys)> done);
 
 }  // namespace grey::kv
