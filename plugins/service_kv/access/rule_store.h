@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 
-#include "control/alarm.h"
 #include "grey/glue/plugin.h"
 #include "layout/access_rules.h"
+#include "runtime/alarm.h"
 #include "runtime/component.h"
 
 namespace grey::kv {

@@ -19,7 +19,9 @@ Async<> ask_for_cut(Router* router, CutStage stage, InternalCall call, CutResult
   const KvCode good = stage == CutStage::look ? KvCode::condition_failed : KvCode::ok;
   if (reply->code == good) {
     if (stage == CutStage::hold) cut->highest_index = std::max(cut->highest_index, reply->revision);
-    if (stage == CutStage::let_go) cut->held_us = std::max(cut->held_us, reply->revision);
+    if (stage == CutStage::let_go) {
+      cut->held_us = std::max(cut->held_us, reply->read_as<ReleaseProgress>().held_us);
+    }
     co_return;
   }
   // A sealed parent makes operations wait, so a split can also show as a timeout.

@@ -3,19 +3,10 @@
 #include <memory>
 #include <utility>
 
+#include "grey/glue/plugin.h"
+#include "grey/peers.h"
+
 namespace grey::kv {
-
-Async<ControlLeader> control_leader(Control* control) {
-  Awaited<ControlLeader> leader;
-  control->ask_leader(leader.callback());
-  co_return co_await leader;
-}
-
-Async<StrayKeys> await_stray_keys(Router* router, const StrayScan& scan) {
-  Awaited<StrayKeys> found;
-  find_stray_keys(router, scan, found.callback());
-  co_return co_await found;
-}
 
 Async<ProbeResult> probe_address(Host* host, std::string address) {
   struct Probe final : Awaited<ProbeResult>, ProbeDone {

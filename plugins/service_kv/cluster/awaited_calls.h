@@ -6,15 +6,11 @@
 #include <optional>
 #include <string>
 
-#include "control/control.h"
 #include "control/membership.h"
-#include "reserved/stray_scan.h"
+#include "grey/host.h"
 #include "runtime/scope.h"
 
 namespace grey::kv {
-
-Async<ControlLeader> control_leader(Control* control);
-Async<StrayKeys> await_stray_keys(Router* router, const StrayScan& scan);
 
 struct ProbeResult {
   std::optional<Newcomer> node;

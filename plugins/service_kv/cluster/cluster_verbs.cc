@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/awaited_calls.h"
 #include "cluster/previews.h"
 #include "cluster/verb_fields.h"
 
@@ -52,7 +51,7 @@ Async<Document> ClusterVerbs::serve_client(VerbRequest request) {
 }
 
 Async<Document> ClusterVerbs::serve_peer(VerbRequest request) {
-  const ControlLeader leader = co_await control_leader(control_);
+  const ControlLeader leader = co_await control_->leader();
   if (scope_.stopping()) co_return shutting_down();
   if (topology_ && leader.node == topology_->own_number) co_return co_await carry_out(request);
   co_return nobody_leads("the leader of the control group has just changed");
@@ -85,7 +84,7 @@ Async<Document> ClusterVerbs::route(const VerbRequest& request) {
                            "); send the request to a member");
   }
   if (scope_.stopping()) co_return shutting_down();
-  const ControlLeader leader = co_await control_leader(control_);
+  const ControlLeader leader = co_await control_->leader();
   if (scope_.stopping()) co_return shutting_down();
   if (leader.node == topology_->own_number) co_return co_await carry_out(request);
   if (leader.node == 0) {

@@ -10,7 +10,7 @@
 #include "cluster/genesis.h"
 #include "cluster/group_sizes.h"
 #include "cluster/problem_history.h"
-#include "cluster/shared_rounds.h"
+#include "runtime/shared_rounds.h"
 #include "request/router.h"
 #include "runtime/component.h"
 #include "runtime/peer_rpc.h"
@@ -44,9 +44,6 @@ class Gatherer final : public JobComponent, private PeerObserver {
   Async<View> gather() { return rounds_.current(); }
   // Likewise, with answers to questions that were asked after this call.
   Async<View> gather_anew() { return rounds_.next(); }
-  void gather_anew(std::function<void(const ClusterView&)> done) {
-    scope_.spawn(gather_anew(), [done = std::move(done)](const View& view) { done(*view); });
-  }
   // Like gather(), with key counts and sizes, which take up to 300 ms more.
   Async<View> gather_with_usage();
   // With this node's report only and without `members`. Asks no other node.

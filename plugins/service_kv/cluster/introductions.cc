@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "cluster/awaited_calls.h"
 #include "cluster/genesis_message.h"
 #include "runtime/peer_rpc.h"
 
@@ -33,7 +32,7 @@ void Introductions::set_topology(const std::shared_ptr<const Topology>& topology
 }
 
 Async<> Introductions::check_leader() {
-  const ControlLeader leader = co_await control_leader(control_);
+  const ControlLeader leader = co_await control_->leader();
   if (scope_.stopping()) co_return;
   unknown_.set_leaderless(leader.node == 0);
   if (leader.node == 0) ask();

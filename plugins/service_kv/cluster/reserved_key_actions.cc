@@ -3,7 +3,6 @@
 #include <string>
 #include <utility>
 
-#include "cluster/awaited_calls.h"
 #include "cluster/verb_fields.h"
 #include "grey/common/base64.h"
 #include "grey/common/reserved_keys.h"
@@ -67,12 +66,13 @@ void count_hidden_keys(Router* router, const VerbRequest& request,
                                        {"complete", !found.next && !found.has_skipped}})});
   };
   if (!has_keyspace_level(*router)) return respond({});
-  find_stray_keys(router, {stray_deadline_ns(router, request.deadline_ns), true, true}, respond);
+  const StrayScan scan{stray_deadline_ns(router, request.deadline_ns), true, true};
+  router->calls()->spawn(find_stray_keys(router, scan), respond);
 }
 
 Async<std::optional<Document>> check_reserved_prefix(Router* router, uint64_t deadline_ns) {
   const StrayScan scan{stray_deadline_ns(router, deadline_ns)};
-  const StrayKeys found = co_await await_stray_keys(router, scan);
+  const StrayKeys found = co_await find_stray_keys(router, scan);
   if (found.code != KvCode::ok) co_return stray_failure(found.code, found.message);
   if (found.revisions.empty() && found.next) {
     co_return stray_failure(KvCode::no_quorum, "too many have expired recently; retry");
@@ -103,15 +103,13 @@ Async<Document> rename_reserved_keys(Router* router, const VerbRequest& request)
   }
   const uint64_t deadline_ns = stray_deadline_ns(router, request.deadline_ns);
   const StrayScan scan{deadline_ns, has_keyspace_level(*router), false, *from};
-  StrayKeys found = co_await await_stray_keys(router, scan);
+  StrayKeys found = co_await find_stray_keys(router, scan);
   if (found.code != KvCode::ok) co_return stray_failure(found.code, found.message);
   const boost::json::array examples = stray_examples(found);
   if (flag_at(fields, "plan")) {
     co_return renamed_document(found.revisions.size(), examples, {.next = found.next});
   }
-  Awaited<RenamedKeys> renaming;
-  rename_stray_keys(router, std::move(found), deadline_ns, renaming.callback());
-  const RenamedKeys renamed = co_await renaming;
+  const RenamedKeys renamed = co_await rename_stray_keys(router, std::move(found), deadline_ns);
   if (renamed.code != KvCode::ok) co_return stray_failure(renamed.code, renamed.message);
   co_return renamed_document(renamed.count + renamed.conflicts.size(), examples, renamed);
 }

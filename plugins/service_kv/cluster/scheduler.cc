@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/awaited_calls.h"
 #include "control/levels.h"
 #include "control/membership.h"
 #include "layout/keyspace_levels.h"
@@ -131,7 +130,7 @@ Async<> Scheduler::run() {
 }
 
 Async<bool> Scheduler::look() {
-  const ControlLeader leader = co_await control_leader(control_);
+  const ControlLeader leader = co_await control_->leader();
   if (leader.node != topology_->own_number || scope_.stopping()) {
     term_ = split_look_ns_ = 0;
     latest_.reset();
@@ -163,7 +162,7 @@ Async<> Scheduler::found(const ClusterView& view) {
   // has keys that keyspaces would hide, the operator must finalize it.
   if (!genesis_->is_new() && common >= kKeyspaceLevel && !topology_->hides_keyspace_keys()) {
     const StrayScan scan{scope_.now_ns() + kChangeNs, true, true};
-    const StrayKeys stray = co_await await_stray_keys(shared_->routers[0].get(), scan);
+    const StrayKeys stray = co_await find_stray_keys(shared_->routers[0].get(), scan);
     if (scope_.stopping() || stray.code != KvCode::ok) co_return;
     if (!stray.revisions.empty() || stray.next) common = kKeyspaceLevel - 1;
   }

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "control/alarm.h"
+#include "runtime/alarm.h"
 #include "control/control_writer.h"
 #include "control/keepers.h"
 #include "control/resident.h"
@@ -55,9 +55,6 @@ class Control final : public JobComponent, private ControlObserver {
   Scope* scope() { return &scope_; }
   // Knows no leader after stop().
   Async<ControlLeader> leader();
-  void ask_leader(std::function<void(const ControlLeader&)> done) {
-    scope_.spawn(leader(), std::move(done));
-  }
   // This node belongs to the cluster no more: it knows no members.
   void set_expelled(const std::string& why) override;
 

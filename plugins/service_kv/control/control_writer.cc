@@ -75,6 +75,7 @@ Async<KvCode> ControlWriter::write(Edit edit, uint64_t deadline_ns) {
         if (result.succeeded) co_return KvCode::ok;
         continue;  // another writer was faster, or an earlier attempt has succeeded after all
       }
+      if (code == KvCode::ok) code = KvCode::unknown_outcome;  // the result is unreadable
       co_await scope_->sleep(kRetryPauseNs);
     }
     if (!scope_->stopping() && scope_->now_ns() >= deadline_ns) co_return code;

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "control/alarm.h"
+#include "runtime/alarm.h"
 #include "control/keeper.h"
 #include "request/router.h"
 

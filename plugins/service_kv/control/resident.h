@@ -11,7 +11,7 @@
 #include <map>
 #include <set>
 
-#include "control/alarm.h"
+#include "runtime/alarm.h"
 #include "request/router.h"
 
 namespace grey::kv {

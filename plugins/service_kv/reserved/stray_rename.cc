@@ -110,9 +110,4 @@ Async<RenamedKeys> rename_stray_keys(Router* router, StrayKeys keys, uint64_t de
   co_return std::move(job.result);
 }
 
-void rename_stray_keys(Router* router, StrayKeys keys, uint64_t deadline_ns,
-                       std::function<void(RenamedKeys)> done) {
-  router->calls()->spawn(rename_stray_keys(router, std::move(keys), deadline_ns), std::move(done));
-}
-
 }  // namespace grey::kv

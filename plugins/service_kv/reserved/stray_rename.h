@@ -26,8 +26,6 @@ struct RenamedKeys {
 
 // On the router's loop.
 Async<RenamedKeys> rename_stray_keys(Router* router, StrayKeys keys, uint64_t deadline_ns);
-void rename_stray_keys(Router* router, StrayKeys keys, uint64_t deadline_ns,
-                       std::function<void(RenamedKeys)> done);
 
 }  // namespace grey::kv
 

@@ -101,8 +101,4 @@ Async<StrayKeys> find_stray_keys(Router* router, StrayScan scan) {
   co_return std::move(job.found);
 }
 
-void find_stray_keys(Router* router, const StrayScan& scan, std::function<void(StrayKeys)> done) {
-  router->calls()->spawn(find_stray_keys(router, scan), std::move(done));
-}
-
 }  // namespace grey::kv

@@ -33,7 +33,6 @@ struct StrayKeys {
 
 // On the router's loop. Every member must support kRecordScanLevel.
 Async<StrayKeys> find_stray_keys(Router* router, StrayScan scan);
-void find_stray_keys(Router* router, const StrayScan& scan, std::function<void(StrayKeys)> done);
 
 }  // namespace grey::kv
 

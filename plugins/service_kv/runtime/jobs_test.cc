@@ -11,9 +11,11 @@
 #include "grey/glue/status.h"
 #include "grey/testkit/sim_network.h"
 #include "grey/testkit/sim_process.h"
+#include "runtime/alarm.h"
 #include "runtime/engine_pages.h"
 #include "runtime/loops.h"
 #include "runtime/scope.h"
+#include "runtime/shared_rounds.h"
 
 namespace grey::kv {
 namespace {
@@ -178,6 +180,33 @@ TEST_F(JobsTest, TicksEndWithTheScope) {
   run([this] { scope->every(3 * kJobSecondNs, [this] { log += "t"; }); });
   run([this] { scope->stop(); });
   EXPECT_EQ(log, "ttt");
+}
+
+TEST_F(JobsTest, AnAlarmRingsOnlyAtItsLatestDeadline) {
+  Alarm alarm(scope.get(), [this] { log += "r"; });
+  run([&] {
+    alarm.set(kJobSecondNs);
+    alarm.set(15 * kJobSecondNs);
+  });
+  EXPECT_EQ(log, "");
+  run([] {});
+  run([&] {
+    alarm.set(kJobSecondNs);
+    scope->stop();
+  });
+  EXPECT_EQ(log, "r");
+}
+
+TEST_F(JobsTest, ConcurrentCallersShareARound) {
+  SharedRounds<bool> rounds(scope.get(), [this] {
+    log += "|";
+    return scope->sleep(kJobSecondNs);
+  });
+  run([&] {
+    for (int i = 0; i < 2; ++i) scope->spawn(rounds.current(), [this](const auto&) { log += "c"; });
+    for (int i = 0; i < 2; ++i) scope->spawn(rounds.next(), [this](const auto&) { log += "n"; });
+  });
+  EXPECT_EQ(log, "|cc|nn");
 }
 
 TEST_F(JobsTest, PagesAreRetriedOnlyIfTheEngineIsBusy) {

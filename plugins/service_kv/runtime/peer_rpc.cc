@@ -1,6 +1,5 @@
 #include "runtime/peer_rpc.h"
 
-#include <algorithm>
 #include <vector>
 
 #include "grey/glue/wire.h"
@@ -24,70 +23,41 @@ bool send_to_peer(Host* host, uint32_t node, ByteView message) {
   return host->peers()->send(node, kChannelService, 0, &message, 1).ok();
 }
 
-struct PeerRpc::Pending {
-  ~Pending() {
-    if (const auto table = calls.lock()) table->erase(id);
-  }
-
-  std::weak_ptr<Calls> calls;
-  uint64_t id = 0;
-  RpcRequest request;
+// In the frame of ask_peer().
+struct PeerRpc::Call {
+  uint32_t node;
+  MessageType reply_type;
+  Accept accept;
+  RpcOutcome outcome = RpcOutcome::timed_out;
+  Signal ended{};
 };
 
-PeerRpc::PeerRpc(Host* host)
-    : host_(host),
-      loop_(host->loop(0)),
-      next_id_(host->random()->next()),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
+PeerRpc::PeerRpc(Host* host) : host_(host), loop_(host->loop(0)), next_id_(host->random()->next()) {
   host_->peers()->add_observer(loop_, this);
 }
 
 bool PeerRpc::send(uint32_t node, std::string message) {
-  if (!calls_) return false;
+  if (stopped_) return false;
   if (node != own_number_) return send_to_peer(host_, node, view_of(message));
-  post(loop_, [this, running = std::weak_ptr(calls_), message = std::move(message)] {
-    if (!running.expired()) on_message({own_number_, nullptr, view_of(message)});
+  post(loop_, [this, message = std::move(message)] {
+    if (!stopped_) on_message({own_number_, nullptr, view_of(message)});
   });
   return true;
 }
 
-PeerRpc::Call PeerRpc::call(RpcRequest request) {
-  const uint64_t id = next_id_++;
-  if (!send(request.node, std::exchange(request.encode, nullptr)(id))) return nullptr;
-  auto pending = std::make_shared<Pending>();
-  pending->calls = calls_;
-  pending->id = id;
-  pending->request = std::move(request);
-  calls_->emplace(id, pending);
-  arm();
-  return pending;
-}
-
 Async<RpcOutcome> PeerRpc::ask_peer(Scope* scope, uint32_t node, std::string request,
                                     uint64_t deadline_ns, Accept accept) {
-  if (scope->stopping()) co_return RpcOutcome::not_sent;
   const auto type = static_cast<MessageType>(request.at(0));
-  RpcOutcome outcome = RpcOutcome::stopped;
-  Signal ended;
-  const auto end = [&](RpcOutcome result) {
-    outcome = result;
-    ended.notify();
-  };
-  const auto encode = [&](uint64_t id) {
-    return request.replace(0, kRpcHeadBytes, rpc_head(type, id));
-  };
-  const auto replied = [&](ByteView bytes) {
-    if (!accept(node, bytes)) return false;
-    end(RpcOutcome::replied);
-    return true;
-  };
-  const auto failed = [&](RpcFailure why) {
-    end(why == RpcFailure::timed_out ? RpcOutcome::timed_out : RpcOutcome::link_lost);
-  };
-  const Call pending = call({node, reply_type_of(type), deadline_ns, encode, replied, failed});
-  if (!pending) co_return RpcOutcome::not_sent;
-  co_await scope->wait(&ended);
-  co_return outcome;
+  assert(is_reply(reply_type_of(type)));
+  const uint64_t id = next_id_++;
+  request.replace(0, kRpcHeadBytes, rpc_head(type, id));
+  if (scope->stopping()) co_return RpcOutcome::not_sent;
+  if (!send(node, std::move(request))) co_return RpcOutcome::not_sent;
+  Call call{node, reply_type_of(type), std::move(accept)};
+  calls_.emplace(id, &call);
+  co_await scope->wait(&call.ended, deadline_ns);
+  calls_.erase(id);
+  co_return scope->stopping() ? RpcOutcome::stopped : call.outcome;
 }
 
 Async<> PeerRpc::ask_members(Scope* scope, std::vector<uint32_t> nodes, std::string request,
@@ -128,57 +98,34 @@ bool PeerRpc::on_reply(const PeerMessage& message) {
   const auto version = reader.number<uint8_t>();
   const auto id = reader.number<uint64_t>();
   if (!reader.ok() || version != kMessageVersion) return false;
-  const Call call = calls_ && calls_->contains(id) ? calls_->at(id).lock() : nullptr;
-  if (!call || call->request.node != message.from) return true;  // too late
-  if (call->request.reply_type != type) return false;
-  calls_->erase(id);
-  const RpcRequest request = std::move(call->request);
-  if (request.replied(message.bytes)) return true;
-  request.failed(RpcFailure::link_lost);
-  return false;
+  const auto found = calls_.find(id);
+  if (found == calls_.end() || found->second->node != message.from) return true;  // too late
+  if (found->second->reply_type != type) return false;
+  const bool is_valid = found->second->accept(message.from, message.bytes);
+  end_call(id, is_valid ? RpcOutcome::replied : RpcOutcome::link_lost);
+  return is_valid;
 }
 
-// A callback may cancel other calls or start new ones.
-void PeerRpc::fail_where(const std::function<bool(const RpcRequest&)>& condition,
-                         RpcFailure failure) {
-  std::vector<std::weak_ptr<Pending>> failing;
-  for (const auto& [id, pending] : *calls_) {
-    if (condition(pending.lock()->request)) failing.push_back(pending);
-  }
-  for (const auto& pending : failing) {
-    const Call call = pending.lock();
-    if (!call || !calls_) continue;
-    calls_->erase(call->id);
-    const RpcRequest request = std::move(call->request);
-    request.failed(failure);
-  }
+// The job of another call may have ended this one.
+void PeerRpc::end_call(uint64_t id, RpcOutcome outcome) {
+  const auto found = calls_.find(id);
+  if (found == calls_.end()) return;
+  found->second->outcome = outcome;
+  found->second->ended.notify();
 }
 
 void PeerRpc::on_peer_down(uint32_t number, PeerDown /*reason*/) noexcept {
-  fail_where([number](const RpcRequest& request) { return request.node == number; },
-             RpcFailure::link_lost);
-}
-
-void PeerRpc::run() noexcept {
-  const uint64_t now_ns = loop_->now_ns();
-  fail_where([now_ns](const RpcRequest& request) { return request.deadline_ns <= now_ns; },
-             RpcFailure::timed_out);
-  arm();
-}
-
-void PeerRpc::arm() {
-  if (!calls_ || calls_->empty()) return;
-  uint64_t first_ns = UINT64_MAX;
-  for (const auto& [id, pending] : *calls_) {
-    first_ns = std::min(first_ns, pending.lock()->request.deadline_ns);
+  std::vector<uint64_t> lost;
+  for (const auto& [id, call] : calls_) {
+    if (call->node == number) lost.push_back(id);
   }
-  timer_->arm(first_ns);
+  for (const uint64_t id : lost) end_call(id, RpcOutcome::link_lost);
 }
 
 void PeerRpc::stop() {
   host_->peers()->remove_observer(loop_, this);
-  timer_ = {};
-  calls_ = nullptr;
+  stopped_ = true;
+  calls_.clear();
 }
 
 }  // namespace grey::kv

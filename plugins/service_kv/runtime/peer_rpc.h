@@ -6,13 +6,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "grey/glue/plugin.h"
-#include "grey/glue/ref.h"
 #include "grey/peers.h"
 #include "layout/message.h"
 #include "runtime/scope.h"
@@ -43,30 +41,11 @@ struct PeerCaller {
 // Only after `not_sent` is it certain that the other node does not carry out the request.
 enum class RpcOutcome { replied, not_sent, timed_out, link_lost, stopped };
 
-enum class RpcFailure { timed_out, link_lost };
-
-struct RpcRequest {
-  uint32_t node;  // may be this one
-  MessageType reply_type;
-  uint64_t deadline_ns;
-  // Returns the request, which carries `id`.
-  std::function<std::string(uint64_t id)> encode;
-  // One of these is called, once and never inside call(). The reply includes its head. Returning
-  // false counts it as malformed and calls `failed`, as if the link were lost.
-  std::function<bool(ByteView reply)> replied;
-  std::function<void(RpcFailure)> failed;
-};
-
 // On loop 0.
-class PeerRpc final : private PeerObserver, private Task {
-  struct Pending;
-
+class PeerRpc final : private PeerObserver {
  public:
   // Returns false for a malformed message.
   using Handler = std::function<bool(const PeerMessage&)>;
-  // Destroying or resetting it cancels the call: no callback follows, and the reply is ignored.
-  // The other node may still carry out the request.
-  using Call = std::shared_ptr<Pending>;
 
   explicit PeerRpc(Host* host);
 
@@ -78,6 +57,7 @@ class PeerRpc final : private PeerObserver, private Task {
   bool send(uint32_t node, std::string message);
 
   // Decodes a reply, which includes its head. False counts it as malformed, and gives `link_lost`.
+  // It must not stop the call's scope.
   using Accept = std::function<bool(uint32_t node, ByteView reply)>;
   // `node` may be this one. The call id in the request's head is filled in here.
   Async<RpcOutcome> ask_peer(Scope* scope, uint32_t node, std::string request, uint64_t deadline_ns,
@@ -89,33 +69,29 @@ class PeerRpc final : private PeerObserver, private Task {
   void serve(MessageType type, std::function<bool(PeerCaller, ByteView body)> handler);
   void reply(PeerCaller caller, MessageType type, const std::string& body);
 
-  // Null: the request was not sent, and no callback follows.
-  [[nodiscard]] Call call(RpcRequest request);
-
   // Dispatches a received message; false: malformed.
   bool on_message(const PeerMessage& message);
-  // Cancels all calls.
+  // Sends and accepts nothing more. Calls end with their scopes. Before this is destroyed, the loop
+  // must run the tasks that have been posted.
   void stop();
 
  private:
+  struct Call;
+
   bool on_reply(const PeerMessage& message);
-  void fail_where(const std::function<bool(const RpcRequest&)>& condition, RpcFailure failure);
-  void arm();
+  void end_call(uint64_t id, RpcOutcome outcome);
 
   void on_peer_up(const PeerInfo* /*info*/) noexcept override {}
   void on_peer_down(uint32_t number, PeerDown reason) noexcept override;
   void on_self(uint32_t /*number*/) noexcept override {}
-  void run() noexcept override;
-
-  using Calls = std::map<uint64_t, std::weak_ptr<Pending>>;  // by id
 
   Host* const host_;
   Loop* const loop_;
   uint32_t own_number_ = 0;
   uint64_t next_id_;  // starts at random, so that a reply to an earlier process matches no call
   std::map<MessageType, Handler> handlers_;
-  std::shared_ptr<Calls> calls_ = std::make_shared<Calls>();  // null after stop()
-  Ref<Timer> timer_;
+  std::map<uint64_t, Call*> calls_;  // by id
+  bool stopped_ = false;
 };
 
 }  // namespace grey::kv

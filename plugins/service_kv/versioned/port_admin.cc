@@ -110,11 +110,9 @@ void PortAdmin::set_topology(const std::shared_ptr<const Topology>& topology) {
 
 Async<std::unique_ptr<PortAdmin::Survey>> PortAdmin::survey_members() {
   if (!is_serving()) co_return nullptr;
-  Awaited<ClusterView> gathered;
-  gatherer_->gather_anew(gathered.callback());
-  ClusterView view = co_await gathered;
-  if (!is_serving() || !view.topology) co_return nullptr;
-  co_return std::make_unique<Survey>(std::move(view));
+  const Gatherer::View view = co_await gatherer_->gather_anew();
+  if (!is_serving() || !view->topology) co_return nullptr;
+  co_return std::make_unique<Survey>(*view);
 }
 
 void PortAdmin::describe(const Survey* survey, boost::json::object* keyspace) const {

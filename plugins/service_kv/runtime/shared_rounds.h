@@ -1,6 +1,6 @@
 // Lets concurrent callers share the result of one job, so that more callers add no work.
-#ifndef GREY_SERVICE_KV_CLUSTER_SHARED_ROUNDS_H_
-#define GREY_SERVICE_KV_CLUSTER_SHARED_ROUNDS_H_
+#ifndef GREY_SERVICE_KV_RUNTIME_SHARED_ROUNDS_H_
+#define GREY_SERVICE_KV_RUNTIME_SHARED_ROUNDS_H_
 
 #include <functional>
 #include <memory>
@@ -51,4 +51,4 @@ class SharedRounds {
 
 }  // namespace grey::kv
 
-#endif  // GREY_SERVICE_KV_CLUSTER_SHARED_ROUNDS_H_
+#endif  // GREY_SERVICE_KV_RUNTIME_SHARED_ROUNDS_H_

@@ -1,6 +1,6 @@
 // A deadline that can be moved, for work that both events and time trigger.
-#ifndef GREY_SERVICE_KV_ALARM_H_
-#define GREY_SERVICE_KV_ALARM_H_
+#ifndef GREY_SERVICE_KV_RUNTIME_ALARM_H_
+#define GREY_SERVICE_KV_RUNTIME_ALARM_H_
 
 #include <functional>
 #include <utility>
@@ -34,4 +34,4 @@ class Alarm {
 
 }  // namespace grey::kv
 
-#endif  // GREY_SERVICE_KV_ALARM_H_
+#endif  // GREY_SERVICE_KV_RUNTIME_ALARM_H_
