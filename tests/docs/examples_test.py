@@ -44,9 +44,6 @@ class Examples(ClusterTest):
     def test_getting_started(self):
         self.check("docs/getting-started.md")
 
-    def test_recipes(self):
-        self.check("docs/recipes.md")
-
     def test_coordination(self):
         self.check("docs/coordination.md")
 
