@@ -10,6 +10,7 @@ from unittest import mock
 
 import generated_page
 import links
+import navigation
 import transcript
 
 
@@ -38,6 +39,21 @@ class Checkers(unittest.TestCase):
     def test_headings_cited_in_sources_must_exist(self):
         self.assertEqual(self.link_problems("a.h", '// PAGE, "Twice"'), [])
         self.assertEqual(len(self.link_problems("a.h", '// PAGE,\n// "Gone"')), 1)
+
+    def test_the_index_must_lead_to_every_page_and_task(self):
+        manual = self.page.parent.resolve()
+        (manual / "formats").mkdir()
+        (manual / "formats/log.md").write_text("# Log")
+        for text, count in (("[a](.)", 3), ("[a](limits.md)", 2), ("[a](limits.md#twice)", 1),
+                            ("[a](limits.md#twice) [b](formats)", 0)):
+            (manual / "README.md").write_text(text)
+            problems = list(navigation.index_problems(manual, ["limits.md#twice"]))
+            self.assertEqual(len(problems), count, text)
+
+    def test_released_links_must_resolve(self):
+        for link, count in (("limits.md#twice", 0), ("limits.md#gone", 1), ("gone.md", 1)):
+            problems = list(navigation.released_link_problems(self.page.parent, [link]))
+            self.assertEqual(len(problems), count, link)
 
     def test_examples_share_a_shell(self):
         self.assertIsNone(self.example_failure("$ a='one\n  two three'\n$ echo $a\none ... three"))
