@@ -34,7 +34,7 @@ class Levels(ClusterTest):
             self.restart(nodes[2], newer)
             status, output = greyctl(nodes[1], "cluster", "status")
             self.assertIn("all nodes support feature level 6, but the cluster is at level 5", output)
-            as_documented("Upgrades", nodes[1])
+            as_documented("Finalizing", nodes[1], page="docs/upgrade-notes.md")
             status, output = greyctl(nodes[1], "cluster", "status")
             self.assertNotIn("feature level", output)
         report(f"{load.total()} writes acknowledged, others {load.failures()}")

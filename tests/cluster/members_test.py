@@ -20,10 +20,10 @@ def greyctl(node, *arguments, limit_s=120):
     return done.returncode, done.stdout
 
 
-def as_documented(heading, asked, named=None):
-    """Types the commands of that section of docs/operations.md at a node, where `named` says what each of
+def as_documented(heading, asked, named=None, page="docs/operations.md"):
+    """Types the commands of that section of the page at a node, where `named` says what each of
     its addresses is here. All must succeed."""
-    with open(os.path.join(SOURCE_DIR, "docs/operations.md"), encoding="utf-8") as file:
+    with open(os.path.join(SOURCE_DIR, page), encoding="utf-8") as file:
         section = re.search(rf"(?ms)^###? {re.escape(heading)}$(.*?)(?=^##)", file.read()).group(1)
     commands = re.findall(r"(?m)^greyctl (.*)$", section)
     assert commands, f"'{heading}' has no commands"

@@ -6,8 +6,8 @@ add_test(NAME guide_blocks_test
 set_tests_properties(guide_blocks_test PROPERTIES LABELS unit)
 add_test(NAME guide COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/run.py
                             --packages ${CMAKE_SOURCE_DIR}/build/packages-tests/this
-                            ${CMAKE_SOURCE_DIR}/docs/deployment.md ${CMAKE_SOURCE_DIR}/docs/security.md
-                            ${CMAKE_SOURCE_DIR}/docs/backups.md ${CMAKE_SOURCE_DIR}/docs/repair.md
-                            ${CMAKE_SOURCE_DIR}/docs/settings.md ${CMAKE_SOURCE_DIR}/docs/operations.md)
+                            ${CMAKE_SOURCE_DIR}/docs/deployment.md ${CMAKE_SOURCE_DIR}/docs/upgrade-notes.md
+                            ${CMAKE_SOURCE_DIR}/docs/security.md ${CMAKE_SOURCE_DIR}/docs/backups.md
+                            ${CMAKE_SOURCE_DIR}/docs/repair.md ${CMAKE_SOURCE_DIR}/docs/operations.md)
 set_tests_properties(guide PROPERTIES TIMEOUT 2400 SKIP_RETURN_CODE 77 LABELS guide FIXTURES_REQUIRED packages
                      COST 900)

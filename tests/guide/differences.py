@@ -139,6 +139,7 @@ ELSEWHERE = {
     "Replacing a node": "tests/cluster/returns_test.py",
     "Replicas and quorums": "tests/cluster/members_test.py",
     "Speed of moves and rebuilds": "tests/cluster/move_settings_test.py",
-    "Upgrades": "tests/cluster/levels_test.py",
+    "Finalizing": "tests/cluster/levels_test.py",
+    "Helm": "tests/containers/kubernetes_test.py",
     "Scheduled backups": "tests/packages/life_test.py",
 }
