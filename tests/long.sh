@@ -101,7 +101,7 @@ campaign_etcd() {
 }
 
 campaign_guide() {
-  python3 tests/guide/run.py --preload-mib 1024 docs/deployment.md
+  python3 tests/guide/run.py --preload-mib 1024 docs/deployment.md docs/upgrade-notes.md
 }
 
 campaign_containers() {
