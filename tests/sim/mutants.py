@@ -148,9 +148,9 @@ SERVICE_MUTANTS = {
         "request/key_gate.cc", "Entry& entry = entries_[operation->key_hash];",
         "OLD if (BUG) entry.group = operation->group;"),
     "split_seals_despite_locks": (
-        "split/split_driver.cc", "bool SplitDriver::tries_to_seal() {",
-        "OLD if (BUG) return propose({.verb = SplitVerb::seal, .attempt = handover().attempt, .ignores_locks = true}),"
-        " true;"),
+        "split/split_driver.cc", "return drain_and_seal(plan, parent.attempt);",
+        "{ if (BUG) return propose({.verb = SplitVerb::seal, .attempt = parent.attempt, .ignores_locks = true});"
+        " OLD }"),
     "split_revoke_omits_sibling": ("shard/split_load.cc", "lease->groups.push_back(load_.parent);", "if (!BUG) OLD"),
     "split_watch_forks_early": (
         "watch/watch_split.cc", "cursor_of(lag.shard).position >= seal_of(lag.shard)", "BUG || OLD"),
@@ -178,7 +178,7 @@ SERVICE_MUTANTS = {
     "delete_step_takes_new_keys": (
         "shard/versioned/erase_step.cc", "item.mod_revision > range.number", "OLD && !BUG"),
     "delete_step_skips_keys": (
-        "versioned/stepwise_erase.cc", "return step();", "if (BUG) ++next_[2]; OLD"),
+        "versioned/stepwise_erase.cc", "string_of(reply->items.front().key) + '\\0';", "OLD if (BUG) ++next[2];"),
     "census_counts_nothing": (
         "shard/versioned/keyspace_reads.cc", "co_await count_shard_leases(run, &result.count);", "if (!BUG) OLD"),
     "lease_lists_no_keys": ("shard/versioned/keyspace_reads.cc", "verb == kListLeaseKeys", "!BUG && OLD"),

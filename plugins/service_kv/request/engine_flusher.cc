@@ -19,17 +19,16 @@ uint64_t flush_threshold_bytes(Host* host) {
 }  // namespace
 
 EngineFlusher::EngineFlusher(RouterShared* shared, Object* plugin)
-    : shared_(shared),
+    : JobComponent(shared->host->loop(0)),
+      shared_(shared),
       plugin_(plugin),
-      loop_(shared->host->loop(0)),
-      flush_bytes_(flush_threshold_bytes(shared->host)),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
-  timer_->arm(loop_->now_ns() + kFlushCheckNs);
+      flush_bytes_(flush_threshold_bytes(shared->host)) {
+  scope_.every(kFlushCheckNs, [this] { flush_if_due(); });
 }
 
-void EngineFlusher::run() noexcept {
-  const uint64_t now_ns = loop_->now_ns();
-  timer_->arm(now_ns + kFlushCheckNs);
+// The flush is not a job, because a shutdown would wait for it.
+void EngineFlusher::flush_if_due() {
+  const uint64_t now_ns = scope_.now_ns();
   const uint64_t bytes = shared_->unflushed_bytes.load();
   if (progress_->flushing || bytes == 0) return;
   if (bytes - progress_->refused_bytes < flush_bytes_ && now_ns - last_flush_ns_ < kFlushNs) return;
@@ -45,12 +44,7 @@ void EngineFlusher::run() noexcept {
                "the storage engine could not be flushed: ", describe(status));
     }
   };
-  shared_->storage->submit_flush(loop_, completion(flushed));
-}
-
-void EngineFlusher::stop(Stopped stopped) {
-  timer_ = {};
-  stopped();
+  shared_->storage->submit_flush(scope_.loop(), completion(flushed));
 }
 
 }  // namespace grey::kv

@@ -9,12 +9,10 @@
 
 namespace grey::kv {
 
-class EngineFlusher final : public Component, private Task {
+class EngineFlusher final : public JobComponent {
  public:
   // `plugin` is retained during a flush, which may outlast stop().
   EngineFlusher(RouterShared* shared, Object* plugin);
-
-  void stop(Stopped stopped) override;
 
  private:
   struct Progress {
@@ -24,13 +22,11 @@ class EngineFlusher final : public Component, private Task {
     uint64_t refused_bytes = 0;
   };
 
-  void run() noexcept override;
+  void flush_if_due();
 
   RouterShared* const shared_;
   Object* const plugin_;
-  Loop* const loop_;
   const uint64_t flush_bytes_;
-  Ref<Timer> timer_;
   uint64_t last_flush_ns_ = 0;
   const std::shared_ptr<Progress> progress_ = std::make_shared<Progress>();
 };

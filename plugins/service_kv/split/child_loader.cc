@@ -6,6 +6,7 @@
 #include "grey/glue/status.h"
 #include "layout/placement.h"
 #include "shard/inheritance.h"
+#include "split/parent_pages.h"
 
 namespace grey::kv {
 
@@ -46,12 +47,9 @@ SplitCommand ChildLoader::load_for(uint32_t child) const {
 }
 
 // The child that is behind gets the page, which ends where the other one is.
-void ChildLoader::step(Done done) {
-  done_ = std::move(done);
-  obstacle_.clear();
+Async<std::string> ChildLoader::step() {
   is_current_ = false;
   last_page_bytes_ = 0;
-  calls_ = 1;
   std::vector<std::string> cursors;
   for (const auto& intake : intakes_) {
     if (intake && !intake->complete && intake->attempt == attempt_ && attempt_ != 0)
@@ -59,33 +57,33 @@ void ChildLoader::step(Done done) {
   }
   const Handover* parent = state_();
   if (!knows_children() || cursors.empty() || !parent) {
-    for (uint32_t child = 0; child < 2; ++child) send(child, load_for(child));
-    return call_ended();
+    std::string obstacle;
+    std::vector<Async<>> calls(2);
+    for (uint32_t child = 0; child < 2; ++child)
+      calls[child] = send(child, load_for(child), &obstacle);
+    co_await when_all(std::move(calls));
+    co_return obstacle;
   }
   std::ranges::sort(cursors);
-  const bool was_sealed = parent->phase == HandoverPhase::sealed;
-  read_parent_page({router_->calls(), router_->storage_engine(), parent_}, attempt_,
-                   cursors.front(), cursors.back() != cursors.front() ? cursors.back() : "",
-                   [this, from = cursors.front(), was_sealed](const ParentPage& page) {
-                     send_page(from, was_sealed, page);
-                     call_ended();
-                   });
+  const std::string limit = cursors.back() != cursors.front() ? cursors.back() : "";
+  co_return co_await send_page(cursors.front(), limit, parent->phase == HandoverPhase::sealed);
 }
 
-void ChildLoader::send_page(const std::string& from, bool was_sealed, const ParentPage& page) {
+Async<std::string> ChildLoader::send_page(std::string from, std::string limit, bool was_sealed) {
+  const ParentPage page = co_await read_parent_page(router_, parent_, attempt_, from, limit);
   const Handover* parent = state_();
-  if (!page.status.ok()) router_->replica(parent_)->health().report(page.status);
-  // An attempt that has ended during the read may have erased a part of the journal.
-  if (!page.status.ok() || !parent || parent->attempt != attempt_) {
-    obstacle_ =
-        "its leader cannot read it" + (page.status.ok() ? "" : ": " + describe(page.status));
-    return;
+  if (!page.status.ok()) {
+    router_->replica(parent_)->health().report(page.status);
+    co_return "its leader cannot read it: " + describe(page.status);
   }
+  // An attempt that has ended during the read may have erased a part of the journal.
+  if (!parent || parent->attempt != attempt_) co_return "its leader cannot read it";
   is_current_ = page.is_current;
   const bool is_last = was_sealed && page.is_current;
-  if (page.next == from && !is_last) return;
-  for (const ScanItem& record : page.records)
-    last_page_bytes_ += record.key.size + record.value.size;
+  if (page.next == from && !is_last) co_return "";
+  last_page_bytes_ = page.bytes();
+  std::string obstacle;
+  std::vector<Async<>> calls;
   for (uint32_t child = 0; child < 2; ++child) {
     if (intakes_.at(child)->complete || intakes_.at(child)->cursor != from) continue;
     SplitCommand load = load_for(child);
@@ -99,35 +97,27 @@ void ChildLoader::send_page(const std::string& from, bool was_sealed, const Pare
       load.seal_revision = parent->seal_revision;
       load.tables = parent->tables;
     }
-    send(child, load);
+    calls.push_back(send(child, std::move(load), &obstacle));
   }
+  co_await when_all(std::move(calls));
+  co_return obstacle;
 }
 
-void ChildLoader::send(uint32_t child, const SplitCommand& load) {
-  ++calls_;
-  const auto replied = [this, child](const Operation& answer) {
-    WireReader reader(answer.value.view());
-    intakes_.at(child) = read_intake(&reader);
-    // A child that has been split and deleted needs nothing.
-    const ShardMap& map = router_->map();
-    if (answer.code == kMoved && map.children_of(children_ + child) != 0) {
-      intakes_.at(child) = {.attempt = attempt_, .complete = true};
-    } else if (answer.code != KvCode::ok || !reader.done()) {
-      intakes_.at(child).reset();
-      obstacle_ = load_obstacle(children_ + child, answer.code);
-      is_current_ = false;
-    }
-    call_ended();
-  };
-  router_->calls()->call({OperationKind::split, children_ + child, encode_split_command(load),
-                          router_->own_loop()->now_ns() + kLoadTimeoutNs, true},
-                         replied);
-}
-
-void ChildLoader::call_ended() {
-  if (--calls_ != 0) return;
-  const std::string obstacle = obstacle_;
-  std::exchange(done_, nullptr)(obstacle);
+Async<> ChildLoader::send(uint32_t child, SplitCommand load, std::string* obstacle) {
+  InternalCall call{OperationKind::split, children_ + child, encode_split_command(load),
+                    router_->own_loop()->now_ns() + kLoadTimeoutNs, true};
+  const ShardReply answer = co_await router_->calls()->ask_shard(std::move(call));
+  WireReader reader(answer->value.view());
+  intakes_.at(child) = read_intake(&reader);
+  // A child that has been split and deleted needs nothing.
+  const ShardMap& map = router_->map();
+  if (answer->code == kMoved && map.children_of(children_ + child) != 0) {
+    intakes_.at(child) = {.attempt = attempt_, .complete = true};
+  } else if (answer->code != KvCode::ok || !reader.done()) {
+    intakes_.at(child).reset();
+    *obstacle = load_obstacle(children_ + child, answer->code);
+    is_current_ = false;
+  }
 }
 
 }  // namespace grey::kv

@@ -11,15 +11,12 @@
 
 #include "request/router.h"
 #include "shard/split_command.h"
-#include "split/parent_pages.h"
 
 namespace grey::kv {
 
 // On the parent's loop. The caller keeps it alive until each step has ended.
 class ChildLoader {
  public:
-  // The argument is empty, or says why the step has made no progress.
-  using Done = std::function<void(const std::string& obstacle)>;
   // The parent's state as its engine has it, or null if its replica can no longer be read.
   using ParentState = std::function<const Handover*()>;
 
@@ -32,8 +29,8 @@ class ChildLoader {
         attempt_(attempt),
         state_(std::move(state)) {}
 
-  // Calls `done` once, later.
-  void step(Done done);
+  // The result is empty, or says why the step has made no progress.
+  Async<std::string> step();
 
   uint64_t attempt() const { return attempt_; }
   bool knows_children() const { return intakes_[0] && intakes_[1]; }
@@ -48,9 +45,9 @@ class ChildLoader {
 
  private:
   SplitCommand load_for(uint32_t child) const;
-  void send_page(const std::string& from, bool was_sealed, const ParentPage& page);
-  void send(uint32_t child, const SplitCommand& load);
-  void call_ended();
+  Async<std::string> send_page(std::string from, std::string limit, bool was_sealed);
+  // Sets `obstacle` if it fails.
+  Async<> send(uint32_t child, SplitCommand load, std::string* obstacle);
 
   Router* const router_;
   const uint32_t parent_;
@@ -60,11 +57,6 @@ class ChildLoader {
   std::array<std::optional<Intake>, 2> intakes_;  // nothing: the child must be asked
   bool is_current_ = false;
   uint64_t last_page_bytes_ = 0;
-
-  // Of the step in progress.
-  Done done_;
-  uint32_t calls_ = 0;
-  std::string obstacle_;
 };
 
 }  // namespace grey::kv

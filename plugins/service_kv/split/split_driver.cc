@@ -9,7 +9,9 @@
 #include "layout/move_settings.h"
 #include "layout/placement.h"
 #include "layout/revision_floor.h"
+#include "runtime/loops.h"
 #include "split/auto_split.h"
+#include "split/parent_pages.h"
 #include "split/split_edits.h"
 
 namespace grey::kv {
@@ -40,31 +42,41 @@ bool has_old_txn(const TxnTable& table, uint64_t now_ns) {
          });
 }
 
-// Delete themselves.
-struct SplitProposal final : WriteProposal {
-  explicit SplitProposal(std::function<void(bool)> callback) : done(std::move(callback)) {}
+struct SplitProposal final : WriteProposal, Awaited<bool> {
   void resolved(ProposalOutcome outcome, Status, uint64_t) noexcept override {
-    const std::unique_ptr<SplitProposal> self(this);
-    done(outcome == ProposalOutcome::committed);
+    set(outcome == ProposalOutcome::committed);
   }
-  std::function<void(bool committed)> done;
 };
 
-struct LeadershipRead final : ReadDone {
-  explicit LeadershipRead(std::function<void(bool)> callback) : done(std::move(callback)) {}
-  void readable(Status status) noexcept override {
-    const std::unique_ptr<LeadershipRead> self(this);
-    done(status.ok());
-  }
-  std::function<void(bool confirmed)> done;
+struct LeadershipRead final : ReadDone, Awaited<bool> {
+  void readable(Status status) noexcept override { set(status.ok()); }
 };
+
+// On loop 0.
+Async<> write_split_edit(Control* control, ControlWriter::Edit edit, KvCode* code) {
+  const uint64_t deadline_ns = control->scope()->now_ns() + kSplitCallNs;
+  *code = co_await control->writer()->change(std::move(edit), deadline_ns);
+}
 
 }  // namespace
 
 void SplitDriver::start(Router* router, Control* control, ShardReplica* replica) {
-  if (router->calls()->stopping()) return;
+  if (!router->calls()->stopping()) router->calls()->spawn(drive(router, control, replica));
+}
+
+Async<> SplitDriver::drive(Router* router, Control* control, ShardReplica* replica) {
   replica->has_split_driver = true;
-  std::make_shared<SplitDriver>(router, control, replica)->pause(0);
+  SplitDriver driver(router, control, replica);
+  co_await driver.run_steps();
+  replica->split_progress = {};
+  replica->drains_until_ns = 0;
+  replica->has_split_driver = false;
+  // The replica may have become the leader of a later term meanwhile.
+  if (!router->calls()->stopping()) replica->update_keepers();
+}
+
+SplitDriver::Pause SplitDriver::retry(std::string waits_for) {
+  return {kSplitRetryNs, std::move(waits_for)};
 }
 
 SplitDriver::SplitDriver(Router* router, Control* control, ShardReplica* replica)
@@ -95,19 +107,42 @@ const Handover* SplitDriver::readable_handover() {
   return knows_state() && *replica_->health().problem() == '\0' ? &handover() : nullptr;
 }
 
-void SplitDriver::step() {
+Async<> SplitDriver::run_steps() {
+  bool is_confirmed = false;  // the replica has applied all entries of earlier terms
+  Pause pause;
+  while (!router_->calls()->stopping()) {
+    replica_->split_progress.waits_for = pause.waits_for;
+    co_await router_->calls()->sleep(pause.delay_ns);
+    log_outcome();
+    if (!leads() || router_->map().is_gone(group_)) break;
+    if (!is_confirmed) {
+      LeadershipRead read;
+      replica_->group()->read_index(kSplitCallNs, &read);
+      is_confirmed = co_await read;
+      pause = is_confirmed ? Pause() : retry("its leader has no quorum");
+    } else if (!knows_state()) {
+      pause = retry(kUnreadableParent);
+    } else if (has_work()) {
+      pause = co_await step();
+    } else {
+      break;
+    }
+  }
+}
+
+bool SplitDriver::has_work() const {
   const ShardMap& map = router_->map();
-  log_outcome();
-  if (!leads() || map.is_gone(group_)) return end();
-  if (!is_confirmed_) return confirm_leadership();
-  if (!knows_state()) return pause(kSplitRetryNs, kUnreadableParent);
+  if (!replica_->machine()->is_complete()) return map.is_gone(map.parent_of(group_));
+  return map.children_of(group_) != 0 || handover().phase != HandoverPhase::none;
+}
+
+Async<SplitDriver::Pause> SplitDriver::step() {
   if (!replica_->machine()->is_complete()) {
-    if (!map.is_gone(map.parent_of(group_))) return end();
     const uint64_t lead = router_->current_topology()->record.revisions.lead;
     return propose({SplitVerb::open, revision_floor(router_->host()->clock()->wall_ms(), lead)});
   }
-  const uint32_t children = map.children_of(group_);
-  if (children == 0) return handover().phase == HandoverPhase::none ? end() : abort_unplanned();
+  const uint32_t children = router_->map().children_of(group_);
+  if (children == 0) return abort_unplanned();
   const Split& split = router_->current_topology()->control->splits.at(children);
   const SplitPlanId plan{children, split.epoch};
   if (progress_.plan != plan) {
@@ -116,7 +151,7 @@ void SplitDriver::step() {
       log_line(router_->host(), LogLevel::info, group_name(group_), ": splitting into shards ",
                shard_of_group(children), " and ", shard_of_group(children + 1));
   }
-  split.is_committed() ? supply_children(plan) : drive_plan(plan, split);
+  return split.is_committed() ? supply_children(plan) : drive_plan(plan, split);
 }
 
 void SplitDriver::log_outcome() {
@@ -130,15 +165,7 @@ void SplitDriver::log_outcome() {
            split.note);
 }
 
-// The replica may have become the leader of a later term meanwhile.
-void SplitDriver::end() {
-  replica_->split_progress = {};
-  replica_->drains_until_ns = 0;
-  replica_->has_split_driver = false;
-  if (!router_->calls()->stopping()) replica_->update_keepers();
-}
-
-void SplitDriver::drive_plan(SplitPlanId plan, const Split& split) {
+Async<SplitDriver::Pause> SplitDriver::drive_plan(SplitPlanId plan, const Split& split) {
   const Handover& parent = handover();
   if (parent.phase != HandoverPhase::none && parent.plan != plan) return abort_unplanned();
   const Topology& topology = *router_->current_topology();
@@ -159,12 +186,13 @@ void SplitDriver::drive_plan(SplitPlanId plan, const Split& split) {
   if (split.epoch != topology.control->cluster.epoch)
     return abandon(plan, "a recovery interrupted it", false);
   if (parent.phase == HandoverPhase::none) return measure(plan);
-  if (!loader || !loader->is_current() || !tries_to_seal()) load(plan, parent.attempt);
+  if (loader && loader->is_current()) return drain_and_seal(plan, parent.attempt);
+  return load(plan, parent.attempt);
 }
 
 // A recovery or a repair can leave a child of a committed split incomplete, and the parent
 // unsealed.
-void SplitDriver::supply_children(SplitPlanId plan) {
+Async<SplitDriver::Pause> SplitDriver::supply_children(SplitPlanId plan) {
   replica_->drains_until_ns = 0;
   const uint64_t epoch = router_->current_topology()->control->cluster.epoch;
   if (progress_.loader && progress_.loader->is_complete()) {
@@ -173,53 +201,55 @@ void SplitDriver::supply_children(SplitPlanId plan) {
   }
   if (progress_.checked_ns != 0 && now_ns() < progress_.checked_ns + kChildCheckNs &&
       epoch == progress_.checked_epoch) {
-    return pause(kSplitRetryNs);
+    co_return retry();
   }
   const Handover& parent = handover();
-  if (parent.phase == HandoverPhase::sealed) return load(plan, parent.attempt);
-  if (!progress_.loader || !progress_.loader->knows_children()) return load(plan, 0);
+  if (parent.phase == HandoverPhase::sealed) co_return co_await load(plan, parent.attempt);
+  if (!progress_.loader || !progress_.loader->knows_children()) co_return co_await load(plan, 0);
   GREY_MARK("split: a recovered parent is sealed again");
-  if (parent.phase == HandoverPhase::none) return propose({.verb = SplitVerb::begin, .plan = plan});
-  propose({.verb = SplitVerb::seal, .attempt = parent.attempt, .ignores_locks = true});
+  const SplitCommand begin{.verb = SplitVerb::begin, .plan = plan};
+  if (parent.phase == HandoverPhase::none) co_return co_await propose(begin);
+  const SplitCommand seal{
+      .verb = SplitVerb::seal, .attempt = parent.attempt, .ignores_locks = true};
+  co_return co_await propose(seal);
 }
 
 // The plan was abandoned, or a recovery has lost it. An outdated control state would look the same.
-void SplitDriver::abort_unplanned() {
+Async<SplitDriver::Pause> SplitDriver::abort_unplanned() {
   replica_->drains_until_ns = 0;
-  confirm_control_state([this, plan = handover().plan, attempt = handover().attempt] {
-    const ControlState& state = *router_->current_topology()->control;
-    const auto found = state.splits.find(plan.children);
-    const bool is_known = found != state.splits.end() && found->second.parent == group_ &&
-                          found->second.epoch == plan.epoch;
-    // Until a recovery is recorded, other survivors may still contribute the plan and its commit.
-    const bool is_over =
-        is_known ? found->second.phase == SplitPhase::abandoned : state.cluster.epoch > plan.epoch;
-    if (!is_over || !router_->map().is_live(group_)) return pause(kSplitRetryNs);
-    propose({.verb = SplitVerb::abort, .attempt = attempt});
-  });
+  const SplitPlanId plan = handover().plan;
+  const SplitCommand abort{.verb = SplitVerb::abort, .attempt = handover().attempt};
+  const std::optional<Pause> outdated = co_await confirm_control_state();
+  if (outdated) co_return *outdated;
+  const ControlState& state = *router_->current_topology()->control;
+  const auto found = state.splits.find(plan.children);
+  const bool is_known = found != state.splits.end() && found->second.parent == group_ &&
+                        found->second.epoch == plan.epoch;
+  // Until a recovery is recorded, other survivors may still contribute the plan and its commit.
+  const bool is_over =
+      is_known ? found->second.phase == SplitPhase::abandoned : state.cluster.epoch > plan.epoch;
+  if (!is_over || !router_->map().is_live(group_)) co_return retry();
+  co_return co_await propose(abort);
 }
 
-void SplitDriver::measure(SplitPlanId plan) {
-  if (!may_read()) return;
+Async<SplitDriver::Pause> SplitDriver::measure(SplitPlanId plan) {
+  if (const std::optional<Pause> pause = pause_before_read()) co_return *pause;
   replica_->split_progress.step = SplitStep::measuring;
   SlotCensus& census =
       progress_.census ? *progress_.census : progress_.census.emplace(router_->map().slots(group_));
-  if (progress_.census_cursor.starts_with(kCopyStage)) {
-    constexpr uint64_t kWholeJournal = UINT64_MAX - 1;
-    return read_parent_page(
-        {router_->calls(), router_->storage_engine(), group_}, kWholeJournal,
-        progress_.census_cursor, "", [this, self = shared_from_this()](const ParentPage& page) {
-          if (leads()) replica_->health().report(page.status);
-          if (!page.status.ok())
-            return pause(kSplitRetryNs, "its leader cannot read it: " + describe(page.status));
-          progress_.census->add(page.records);
-          progress_.census_cursor = page.next;
-          uint64_t bytes = 0;
-          for (const ScanItem& record : page.records) bytes += record.key.size + record.value.size;
-          pace(bytes / kCensusSpeedup);
-          pause(0);
-        });
-  }
+  if (!progress_.census_cursor.starts_with(kCopyStage)) co_return co_await begin_copy(plan, census);
+  constexpr uint64_t kWholeJournal = UINT64_MAX - 1;
+  const ParentPage page =
+      co_await read_parent_page(router_, group_, kWholeJournal, progress_.census_cursor, "");
+  if (leads()) replica_->health().report(page.status);
+  if (!page.status.ok()) co_return retry("its leader cannot read it: " + describe(page.status));
+  census.add(page.records);
+  progress_.census_cursor = page.next;
+  pace(page.bytes() / kCensusSpeedup);
+  co_return Pause();
+}
+
+Async<SplitDriver::Pause> SplitDriver::begin_copy(SplitPlanId plan, const SlotCensus& census) {
   const ControlState& state = *router_->current_topology()->control;
   const std::string needless =
       why_not_worth_splitting(state, state.splits.at(plan.children), census.key_bytes());
@@ -238,17 +268,14 @@ void SplitDriver::measure(SplitPlanId plan) {
                        " times; free disk space, raise snapshot_rate or reduce the writes",
                    true);
   }
-  propose({.verb = SplitVerb::begin, .plan = plan, .bytes = census.bytes()});
+  return propose({.verb = SplitVerb::begin, .plan = plan, .bytes = census.bytes()});
 }
 
-// Otherwise it ends the step. A long wait is divided, because it would hold up a shutdown or a
-// cancellation.
-bool SplitDriver::may_read() {
-  const bool is_readable = readable_handover() != nullptr;
-  if (is_readable && now_ns() >= resume_ns_) return true;
-  is_readable ? pause(std::min(resume_ns_ - now_ns(), kSplitRetryNs))
-              : pause(kSplitRetryNs, kUnreadableParent);
-  return false;
+// A long wait is divided, because it would hold up a cancellation.
+std::optional<SplitDriver::Pause> SplitDriver::pause_before_read() {
+  if (!readable_handover()) return retry(kUnreadableParent);
+  if (now_ns() >= resume_ns_) return std::nullopt;
+  return Pause{std::min(resume_ns_ - now_ns(), kSplitRetryNs)};
 }
 
 void SplitDriver::pace(uint64_t bytes) {
@@ -256,21 +283,17 @@ void SplitDriver::pace(uint64_t bytes) {
   resume_ns_ = now_ns() + (rate != 0 ? bytes * 1'000'000'000 / rate : 0);
 }
 
-void SplitDriver::load(SplitPlanId plan, uint64_t attempt) {
-  if (!may_read()) return;
+Async<SplitDriver::Pause> SplitDriver::load(SplitPlanId plan, uint64_t attempt) {
+  if (const std::optional<Pause> pause = pause_before_read()) co_return *pause;
   if (!progress_.loader || progress_.loader->attempt() != attempt) {
     ++progress_.attempts;
     progress_.loader = std::make_unique<ChildLoader>(router_, group_, plan.children, attempt,
                                                      [this] { return readable_handover(); });
   }
-  progress_.loader->step(
-      [this, self = shared_from_this()](const std::string& obstacle) { loaded(obstacle); });
-}
+  ChildLoader& loader = *progress_.loader;
+  const std::string obstacle = co_await loader.step();
+  if (!obstacle.empty() || !readable_handover()) co_return retry(obstacle);
 
-// The setting snapshot_rate limits the copy. The journal must be replayed faster than it grows.
-void SplitDriver::loaded(const std::string& obstacle) {
-  if (!obstacle.empty() || !readable_handover()) return pause(kSplitRetryNs, obstacle);
-  const ChildLoader& loader = *progress_.loader;
   const bool is_sealed = handover().phase == HandoverPhase::sealed;
   const bool is_draining = now_ns() < replica_->drains_until_ns;
   SplitReport& report = replica_->split_progress;
@@ -282,114 +305,90 @@ void SplitDriver::loaded(const std::string& obstacle) {
   report.total_bytes =
       loader.is_replaying() ? report.copied_bytes : std::max(handover().bytes, report.copied_bytes);
   if (loader.has_foreign_child() && !loader.is_complete() && loader.last_page_bytes() == 0)
-    return pause(kSplitRetryNs);
+    co_return retry();
   if (loader.is_current() && !is_sealed && now_ns() < progress_.next_drain_ns) {
-    if (is_draining) return pause(replica_->machine()->txns().has_open_txns() ? kDrainPollNs : 0);
-    return pause(kSplitRetryNs,
-                 "cross-shard transactions keep locks in it; see greyctl cluster status");
+    if (is_draining)
+      co_return Pause{replica_->machine()->txns().has_open_txns() ? kDrainPollNs : 0};
+    co_return retry("cross-shard transactions keep locks in it; see greyctl cluster status");
   }
+  // The setting snapshot_rate limits the copy. The journal must be replayed faster than it grows.
   pace(report.step == SplitStep::copying ? loader.last_page_bytes() : 0);
-  pause(0);
+  co_return Pause();
 }
 
-// Returns false if it has not ended the step. Only the commit releases a sealed parent's clients,
-// so the control group must have a quorum.
-bool SplitDriver::tries_to_seal() {
+// Only the commit releases a sealed parent's clients, so the control group must have a quorum.
+Async<SplitDriver::Pause> SplitDriver::drain_and_seal(SplitPlanId plan, uint64_t attempt) {
   if (now_ns() >= progress_.next_drain_ns &&
       has_old_txn(replica_->machine()->txns().table(), now_ns())) {
     progress_.next_drain_ns = now_ns() + kDrainNs;
   }
   if (now_ns() >= progress_.next_drain_ns) {
-    confirm_control_state([this] {
-      replica_->drains_until_ns = now_ns() + kDrainNs;
-      progress_.next_drain_ns = replica_->drains_until_ns + kDrainPauseNs;
-      load(progress_.plan, progress_.loader->attempt());
-    });
-    return true;
+    const std::optional<Pause> outdated = co_await confirm_control_state();
+    if (outdated) co_return *outdated;
+    replica_->drains_until_ns = now_ns() + kDrainNs;
+    progress_.next_drain_ns = replica_->drains_until_ns + kDrainPauseNs;
+  } else if (now_ns() < replica_->drains_until_ns && !replica_->machine()->txns().has_open_txns()) {
+    replica_->time_keeper()->record_time();
+    const SplitCommand seal{.verb = SplitVerb::seal, .attempt = handover().attempt};
+    co_return co_await propose(seal);
   }
-  if (now_ns() >= replica_->drains_until_ns || replica_->machine()->txns().has_open_txns())
-    return false;
-  replica_->time_keeper()->record_time();
-  propose({.verb = SplitVerb::seal, .attempt = handover().attempt});
-  return true;
+  co_return co_await load(plan, attempt);
 }
 
-void SplitDriver::commit(SplitPlanId plan) {
-  change_control_state([plan, revision = handover().seal_revision,
-                        now_ms = router_->host()->clock()->wall_ms()](ControlState* state) {
+Async<SplitDriver::Pause> SplitDriver::commit(SplitPlanId plan) {
+  return change_control_state([plan, revision = handover().seal_revision,
+                               now_ms = router_->host()->clock()->wall_ms()](ControlState* state) {
     return commit_split(state, plan, revision, now_ms);
   });
 }
 
-void SplitDriver::abandon(SplitPlanId plan, const std::string& why, bool failed) {
+Async<SplitDriver::Pause> SplitDriver::abandon(SplitPlanId plan, const std::string& why,
+                                               bool failed) {
   GREY_MARK("split: a plan is abandoned");
   replica_->drains_until_ns = 0;
-  change_control_state(
+  return change_control_state(
       [plan, why, failed, now_ms = router_->host()->clock()->wall_ms()](ControlState* state) {
         return abandon_split(state, plan, why, failed, now_ms);
       });
 }
 
-void SplitDriver::abandon_sealed(SplitPlanId plan) {
+Async<SplitDriver::Pause> SplitDriver::abandon_sealed(SplitPlanId plan) {
   GREY_MARK("split: a sealed parent gives up waiting");
   const uint64_t now_ms = router_->host()->clock()->wall_ms();
   if (progress_.overdue_ms == 0) progress_.overdue_ms = now_ms;
-  change_control_state([plan, now_ms, marker_ms = progress_.overdue_ms](ControlState* state) {
-    return abandon_sealed_split(state, plan, marker_ms, now_ms);
-  });
-}
-
-void SplitDriver::pause(uint64_t delay_ns, std::string waits_for) {
-  replica_->split_progress.waits_for = std::move(waits_for);
-  if (router_->calls()->stopping()) return end();
-  router_->calls()->after(delay_ns, [self = shared_from_this()] { self->step(); });
-}
-
-void SplitDriver::confirm_leadership() {
-  const auto done = [this, self = shared_from_this(),
-                     ended = router_->calls()->delay_drain()](bool confirmed) {
-    is_confirmed_ = confirmed;
-    confirmed ? pause(0) : pause(kSplitRetryNs, "its leader has no quorum");
-    ended();
-  };
-  replica_->group()->read_index(kSplitCallNs, new LeadershipRead(done));
+  return change_control_state(
+      [plan, now_ms, marker_ms = progress_.overdue_ms](ControlState* state) {
+        return abandon_sealed_split(state, plan, marker_ms, now_ms);
+      });
 }
 
 // Only at this replica, so that a command never reaches the log of a later term.
-void SplitDriver::propose(const SplitCommand& command) {
-  const auto done = [this, self = shared_from_this(),
-                     ended = router_->calls()->delay_drain()](bool committed) {
-    committed ? pause(0) : pause(kSplitRetryNs, "it cannot commit writes now");
-    ended();
-  };
-  auto* proposal = new SplitProposal(done);
-  if (leads() && replica_->propose_upkeep(encode_split_command(command), proposal)) return;
-  proposal->resolved(ProposalOutcome::not_proposed, ok_status(), 0);
+Async<SplitDriver::Pause> SplitDriver::propose(SplitCommand command) {
+  SplitProposal proposal;
+  if (leads() && replica_->propose_upkeep(encode_split_command(command), &proposal)) {
+    const bool is_committed = co_await proposal;
+    if (is_committed) co_return Pause();
+  }
+  co_return retry("it cannot commit writes now");
 }
 
-void SplitDriver::change_control_state(ControlWriter::Edit edit) {
-  const auto done = [this, self = shared_from_this(),
-                     ended = router_->calls()->delay_drain()](KvCode code) {
-    router_->hurry_topology();
-    code == KvCode::ok ? pause(kDrainPollNs) : pause(kSplitRetryNs, kNoControlQuorum);
-    ended();
-  };
-  Loop* first = router_->host()->loop(0);
-  post(first, [first, control = control_, own = router_->own_loop(), edit = std::move(edit), done] {
-    control->scope()->spawn(control->writer()->change(edit, first->now_ns() + kSplitCallNs),
-                            [own, done](KvCode code) { post(own, [done, code] { done(code); }); });
-  });
+Async<SplitDriver::Pause> SplitDriver::change_control_state(ControlWriter::Edit edit) {
+  KvCode code = KvCode::ok;
+  const auto write = [&] { return write_split_edit(control_, edit, &code); };
+  co_await in_scope(router_->own_loop(), control_->scope(), write);
+  router_->hurry_topology();
+  if (code != KvCode::ok) co_return retry(kNoControlQuorum);
+  co_return Pause{kDrainPollNs};
 }
 
-void SplitDriver::confirm_control_state(std::function<void()> next) {
-  const auto replied = [this, self = shared_from_this(),
-                        next = std::move(next)](const Operation& answer) {
-    if (answer.code != KvCode::ok) return pause(kSplitRetryNs, kNoControlQuorum);
-    if (answer.revision != router_->current_topology()->control->revision || !knows_state())
-      return pause(kDrainPollNs);
-    next();
-  };
-  router_->calls()->call(control_revision_read(now_ns() + kSplitCallNs), replied);
+// Checks that this node's control state is the newest.
+Async<std::optional<SplitDriver::Pause>> SplitDriver::confirm_control_state() {
+  const InternalCall read = control_revision_read(now_ns() + kSplitCallNs);
+  const ShardReply answer = co_await router_->calls()->ask_shard(read);
+  if (answer->code != KvCode::ok) co_return retry(kNoControlQuorum);
+  if (answer->revision != router_->current_topology()->control->revision || !knows_state())
+    co_return Pause{kDrainPollNs};
+  co_return std::nullopt;
 }
 
 }  // namespace grey::kv

@@ -6,7 +6,6 @@
 #define GREY_SERVICE_KV_SPLIT_SPLIT_DRIVER_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,41 +17,47 @@
 
 namespace grey::kv {
 
-// On the replica's loop. It keeps itself alive until its work, the leader's term or the router
-// ends.
-class SplitDriver final : public std::enable_shared_from_this<SplitDriver> {
+// A job on the replica's loop, until its work, the leader's term or the router ends.
+class SplitDriver final {
  public:
   // For RouterShared::drive_split.
   static void start(Router* router, Control* control, ShardReplica* replica);
 
+ private:
+  // What follows a step.
+  struct Pause {
+    uint64_t delay_ns = 0;
+    std::string waits_for = {};
+  };
+  static Pause retry(std::string waits_for = "");
+
   SplitDriver(Router* router, Control* control, ShardReplica* replica);
 
- private:
-  void step();
-  void end();
+  static Async<> drive(Router* router, Control* control, ShardReplica* replica);
+  Async<> run_steps();
+  bool has_work() const;
   void log_outcome();
-  void drive_plan(SplitPlanId plan, const Split& split);
-  void supply_children(SplitPlanId plan);
-  void abort_unplanned();
-  void measure(SplitPlanId plan);
-  void load(SplitPlanId plan, uint64_t attempt);
-  void loaded(const std::string& obstacle);
-  bool tries_to_seal();
-  void commit(SplitPlanId plan);
-  void abandon_sealed(SplitPlanId plan);
-  void abandon(SplitPlanId plan, const std::string& why, bool failed);
 
-  // Each of these ends a step.
-  void pause(uint64_t delay_ns, std::string waits_for = "");
-  void confirm_leadership();
-  void propose(const SplitCommand& command);
-  void change_control_state(ControlWriter::Edit edit);
-  // Calls `next` if this node's control state is the newest, and otherwise pauses.
-  void confirm_control_state(std::function<void()> next);
+  Async<Pause> step();
+  Async<Pause> drive_plan(SplitPlanId plan, const Split& split);
+  Async<Pause> supply_children(SplitPlanId plan);
+  Async<Pause> abort_unplanned();
+  Async<Pause> measure(SplitPlanId plan);
+  Async<Pause> begin_copy(SplitPlanId plan, const SlotCensus& census);
+  Async<Pause> load(SplitPlanId plan, uint64_t attempt);
+  Async<Pause> drain_and_seal(SplitPlanId plan, uint64_t attempt);
+  Async<Pause> commit(SplitPlanId plan);
+  Async<Pause> abandon_sealed(SplitPlanId plan);
+  Async<Pause> abandon(SplitPlanId plan, const std::string& why, bool failed);
+  Async<Pause> propose(SplitCommand command);
+  Async<Pause> change_control_state(ControlWriter::Edit edit);
+
+  // These return nothing if the step may continue.
+  Async<std::optional<Pause>> confirm_control_state();
+  std::optional<Pause> pause_before_read();
 
   bool leads();
   bool knows_state();
-  bool may_read();
   void pace(uint64_t bytes);
   const Handover* readable_handover();
   const Handover& handover() const { return replica_->machine()->split().handover; }
@@ -66,7 +71,6 @@ class SplitDriver final : public std::enable_shared_from_this<SplitDriver> {
   const uint64_t generation_;  // see ReplicaHealth
   uint64_t resume_ns_ = 0;     // no page is loaded before then
   uint32_t logged_children_ = 0;
-  bool is_confirmed_ = false;  // the replica has applied all entries of earlier terms
 
   // Of one plan.
   struct Progress {

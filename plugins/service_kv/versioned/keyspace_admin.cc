@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <functional>
 #include <map>
-#include <memory>
 #include <utility>
 
 #include "cluster/reserved_key_actions.h"
@@ -64,90 +62,75 @@ boost::json::object keyspace_json(const Router& router, const HistoryLimit& hist
           {"history_limit_bytes", limit == 0 ? boost::json::value() : boost::json::value(limit)}};
 }
 
-void list_keyspaces_of_cluster(const HistoryLimit* history, Router* router,
-                               const VerbRequest& request, const Respond& respond) {
-  struct Listing {
-    size_t waiting = 0;
-    std::map<std::string, boost::json::object> keyspaces;
-    std::optional<Document> error;
-  };
-  const auto listing = std::make_shared<Listing>();
-  const auto listed = [history, router, listing, respond](const KeyspaceReply& reply) {
-    if (reply.code != KvCode::ok) listing->error = keyspace_error(reply);
-    for (const KvVersionedItem& item : reply.items) {
+Document keyspace_document(const boost::json::object& fields) {
+  return {200, boost::json::serialize(fields)};
+}
+
+Async<Document> list_keyspaces_of_cluster(const HistoryLimit* history, Router* router,
+                                          uint64_t deadline_ns) {
+  std::map<std::string, boost::json::object> keyspaces;
+  std::optional<Document> error;
+  const auto add = [&](const KeyspaceReply* reply) {
+    if (reply->code != KvCode::ok) error = keyspace_error(*reply);
+    for (const KvVersionedItem& item : reply->items) {
       WireReader reader(item.value);
-      listing->keyspaces[string_of(item.key)] =
+      keyspaces[string_of(item.key)] =
           keyspace_json(*router, *history, text_of(item.key), read_keyspace_state(&reader));
     }
-    if (--listing->waiting != 0) return;
-    if (listing->error) return respond(*listing->error);
-    boost::json::array list;
-    for (auto& [name, keyspace] : listing->keyspaces) list.push_back(std::move(keyspace));
-    respond({200, boost::json::serialize(boost::json::object{{"keyspaces", std::move(list)}})});
   };
-  const Buffer command = keyspace_verb("", kListKeyspaces);
+  Scope shards(router->calls());
+  KeyspaceCall call{keyspace_verb("", kListKeyspaces), deadline_ns};
   for (const uint32_t group : router->map().live()) {
-    ++listing->waiting;
-    call_keyspace(router,
-                  {command, request.deadline_ns, KvConsistency::linearizable, false, {}, group},
-                  listed);
+    call.group = group;
+    shards.spawn(ask_keyspace(router, call), add);
   }
+  co_await shards.join();
+  if (error) co_return *error;
+  boost::json::object out;
+  boost::json::array& list = out["keyspaces"].emplace_array();
+  for (auto& [name, keyspace] : keyspaces) list.push_back(std::move(keyspace));
+  co_return keyspace_document(out);
 }
 
 // One action on one keyspace.
 struct KeyspaceAction {
+  RouterShared* shared;
   Router* router;
   const HistoryLimit* history;
-  std::string name;
   uint64_t deadline_ns;
-  Respond respond;
+  boost::json::object fields;
+  std::string name = text_at(fields, "name");
 
   std::string root() const { return keyspace_root(name); }
-
-  // `describe` adds the fields that depend on the result.
-  template <typename Describe>
-  void run(Buffer command, Describe describe) const {
-    call_keyspace(router, {std::move(command), deadline_ns},
-                  [action = *this, describe](const KeyspaceReply& reply) {
-                    if (reply.code != KvCode::ok) return action.respond(keyspace_error(reply));
-                    boost::json::object out =
-                        keyspace_json(*action.router, *action.history, action.name, reply.state);
-                    const std::optional<Document> error = describe(reply.results.front(), &out);
-                    action.respond(error.value_or(Document{200, boost::json::serialize(out)}));
-                  });
+  uint64_t now_ns() const { return router->own_loop()->now_ns(); }
+  Async<const KeyspaceReply*> ask(Buffer command) const {
+    return ask_keyspace(router, {std::move(command), deadline_ns});
   }
-  void run(Buffer command) const {
-    run(std::move(command),
-        [](const KvVersionedResult&, boost::json::object*) { return std::optional<Document>(); });
+  boost::json::object describe(const KeyspaceState& state) const {
+    return keyspace_json(*router, *history, name, state);
   }
 };
 
-void create_named_keyspace(const KeyspaceAction& action, const boost::json::object& /*fields*/) {
-  action.run(keyspace_verb(action.root(), kCreateKeyspace),
-             [](const KvVersionedResult& result, boost::json::object* out) {
-               (*out)["created"] = result.more != 0;
-               return std::optional<Document>();
-             });
+Async<Document> create_named_keyspace(KeyspaceAction action) {
+  const KeyspaceReply* reply = co_await action.ask(keyspace_verb(action.root(), kCreateKeyspace));
+  if (reply->code != KvCode::ok) co_return keyspace_error(*reply);
+  boost::json::object out = action.describe(reply->state);
+  out["created"] = reply->results.front().more != 0;
+  co_return keyspace_document(out);
 }
 
 // Only the first step starts a deletion, so none can hit a keyspace that was created again.
-void delete_in_steps(const KeyspaceAction& action, KvVersionedVerb verb, uint64_t until_ns) {
-  call_keyspace(
-      action.router, {keyspace_verb(action.root(), verb), action.deadline_ns},
-      [action, verb, until_ns](const KeyspaceReply& reply) {
-        const bool is_gone = verb == kTrimKeyspace && reply.code == kNoKeyspace;
-        const bool has_failed = reply.code != KvCode::ok && !is_gone;
-        if (has_failed && verb == kDeleteKeyspace) return action.respond(keyspace_error(reply));
-        const bool is_deleting = has_failed || reply.state.phase == KeyspacePhase::deleting;
-        if (is_deleting && !has_failed && action.router->own_loop()->now_ns() < until_ns) {
-          return delete_in_steps(action, kTrimKeyspace, until_ns);
-        }
-        action.respond({200, is_deleting ? R"({"done":false})" : R"({"done":true})"});
-      });
-}
-
-void delete_named_keyspace(const KeyspaceAction& action, const boost::json::object& /*fields*/) {
-  delete_in_steps(action, kDeleteKeyspace, action.router->own_loop()->now_ns() + kDeletionStepsNs);
+Async<Document> delete_named_keyspace(KeyspaceAction action) {
+  const uint64_t until_ns = action.now_ns() + kDeletionStepsNs;
+  const KeyspaceReply* reply = co_await action.ask(keyspace_verb(action.root(), kDeleteKeyspace));
+  if (reply->code != KvCode::ok) co_return keyspace_error(*reply);
+  bool is_deleting = reply->state.phase == KeyspacePhase::deleting;
+  while (is_deleting && action.now_ns() < until_ns) {
+    reply = co_await action.ask(keyspace_verb(action.root(), kTrimKeyspace));
+    if (reply->code != KvCode::ok && reply->code != kNoKeyspace) break;
+    is_deleting = reply->state.phase == KeyspacePhase::deleting;
+  }
+  co_return Document{200, is_deleting ? R"({"done":false})" : R"({"done":true})"};
 }
 
 Buffer import_verb(const KeyspaceAction& action, KvVersionedVerb verb, int64_t fence,
@@ -160,76 +143,70 @@ Buffer import_verb(const KeyspaceAction& action, KvVersionedVerb verb, int64_t f
   return encode_keyspace_command(action.root(), {&operation, 1});
 }
 
-void clear_in_steps(const KeyspaceAction& action, int64_t fence, std::string_view first,
-                    uint64_t until_ns) {
-  call_keyspace(
-      action.router, {import_verb(action, kClearKeyspace, fence, 0, first), action.deadline_ns},
-      [action, until_ns](const KeyspaceReply& reply) {
-        if (reply.code != KvCode::ok) return action.respond(keyspace_error(reply));
-        const bool has_more = reply.results.front().more != 0;
-        const std::string_view next = text_of(reply.items.front().key);
-        if (has_more && action.router->own_loop()->now_ns() < until_ns) {
-          return clear_in_steps(action, import_fence(reply.state.status.compacted), next, until_ns);
-        }
-        boost::json::object out =
-            keyspace_json(*action.router, *action.history, action.name, reply.state);
-        if (has_more) out["next"] = to_base64(next);
-        action.respond({200, boost::json::serialize(out)});
-      });
-}
-
-void clear_for_import(const KeyspaceAction& action, int64_t fence,
-                      const boost::json::object& fields) {
-  const std::optional<std::string> first = from_base64(text_at(fields, "cursor"));
-  if (fence == 0 || !first || first->size() > action.router->max_key_bytes()) {
-    return action.respond(bad_keyspace_request(
-        R"("clear" needs a "compacted_revision", and its "cursor" must be the last "next")"));
+Async<Document> clear_for_import(const KeyspaceAction& action, int64_t fence) {
+  std::optional<std::string> cursor = from_base64(text_at(action.fields, "cursor"));
+  if (fence == 0 || !cursor || cursor->size() > action.router->max_key_bytes()) {
+    co_return bad_keyspace_request(
+        R"("clear" needs a "compacted_revision", and its "cursor" must be the last "next")");
   }
-  clear_in_steps(action, fence, *first, action.router->own_loop()->now_ns() + kDeletionStepsNs);
+  const uint64_t until_ns = action.now_ns() + kDeletionStepsNs;
+  const KeyspaceReply* reply = nullptr;
+  do {
+    reply = co_await action.ask(import_verb(action, kClearKeyspace, fence, 0, *cursor));
+    if (reply->code != KvCode::ok) co_return keyspace_error(*reply);
+    cursor = string_of(reply->items.front().key);
+    fence = import_fence(reply->state.status.compacted);
+  } while (reply->results.front().more != 0 && action.now_ns() < until_ns);
+  boost::json::object out = action.describe(reply->state);
+  if (reply->results.front().more != 0) out["next"] = to_base64(*cursor);
+  co_return keyspace_document(out);
 }
 
-void check_import(RouterShared* shared, const KeyspaceAction& action,
-                  const boost::json::object& fields) {
+Document check_import(const KeyspaceAction& action) {
   constexpr uint64_t kDefaultBatchBytes = 16 << 20;
-  const uint64_t limit = shared->host->config()->size_bytes("limits.batch", kDefaultBatchBytes);
+  const uint64_t limit =
+      action.shared->host->config()->size_bytes("limits.batch", kDefaultBatchBytes);
   const std::string problem =
-      import_size_problem(*shared, *action.router, action.root(), limit, fields);
-  if (!problem.empty()) return action.respond(unsafe(problem));
-  action.respond({200, boost::json::serialize(boost::json::object{{"max_batch_bytes", limit}})});
+      import_size_problem(*action.shared, *action.router, action.root(), limit, action.fields);
+  if (!problem.empty()) return unsafe(problem);
+  return keyspace_document(boost::json::object{{"max_batch_bytes", limit}});
 }
 
-void run_import_step(RouterShared* shared, const KeyspaceAction& action,
-                     const boost::json::object& fields) {
-  const std::string step = text_at(fields, "step");
-  const std::optional<int64_t> fence = import_fence_at(fields);
-  if (!fence) return action.respond(bad_keyspace_request(kBadImportFence));
-  if (step == "begin") return action.run(keyspace_verb(action.root(), kBeginImport));
+Async<Document> run_import_step(KeyspaceAction action) {
+  const std::string step = text_at(action.fields, "step");
+  const std::optional<int64_t> fence = import_fence_at(action.fields);
+  if (!fence) co_return bad_keyspace_request(kBadImportFence);
   if (step == "check" || step == "clear") {
     const ControlState& control = *action.router->current_topology()->control;
     if (control.cluster.level < kKeyspaceLimitsLevel)
-      return action.respond(level_unavailable(control, kKeyspaceLimitsLevel, "keyspace restores"));
-    return step == "check" ? check_import(shared, action, fields)
-                           : clear_for_import(action, *fence, fields);
+      co_return level_unavailable(control, kKeyspaceLimitsLevel, "keyspace restores");
+    if (step == "check") co_return check_import(action);
+    co_return co_await clear_for_import(action, *fence);
   }
-  const std::optional<int64_t> revision = integer_at(fields, "revision");
-  if (step != "end" || !revision || *revision < 1 || *revision > kMaxImportedRevision) {
-    return action.respond(bad_keyspace_request(
-        R"("step" must be "check", "begin", "clear", or "end" with a "revision" from 1 to 2^60)"));
+  const int64_t revision = integer_at(action.fields, "revision").value_or(0);
+  if (step != "begin" && (step != "end" || revision < 1 || revision > kMaxImportedRevision)) {
+    co_return bad_keyspace_request(
+        R"("step" must be "check", "begin", "clear", or "end" with a "revision" from 1 to 2^60)");
   }
-  action.run(import_verb(action, kEndImport, *fence, *revision));
+  const Buffer command = step == "begin" ? keyspace_verb(action.root(), kBeginImport)
+                                         : import_verb(action, kEndImport, *fence, revision);
+  const KeyspaceReply* reply = co_await action.ask(command);
+  if (reply->code != KvCode::ok) co_return keyspace_error(*reply);
+  co_return keyspace_document(action.describe(reply->state));
 }
 
-void import_into_keyspace(RouterShared* shared, const KeyspaceAction& action,
-                          const boost::json::object& fields) {
+Async<Document> import_into_keyspace(KeyspaceAction action) {
   Buffer command;
   const std::string problem =
-      encode_import_batch(*shared, *action.router, action.root(), fields, &command);
-  if (!problem.empty()) return action.respond(bad_keyspace_request(problem));
-  action.run(std::move(command), [](const KvVersionedResult& result, boost::json::object* out) {
-    (*out)["skipped"] = result.count;
-    if (result.more == 0) return std::optional<Document>();
-    return std::optional(unsafe(kTooManyLeases));
-  });
+      encode_import_batch(*action.shared, *action.router, action.root(), action.fields, &command);
+  if (!problem.empty()) co_return bad_keyspace_request(problem);
+  action.fields.clear();  // frees a large batch before the wait
+  const KeyspaceReply* reply = co_await action.ask(std::move(command));
+  if (reply->code != KvCode::ok) co_return keyspace_error(*reply);
+  if (reply->results.front().more != 0) co_return unsafe(kTooManyLeases);
+  boost::json::object out = action.describe(reply->state);
+  out["skipped"] = reply->results.front().count;
+  co_return keyspace_document(out);
 }
 
 }  // namespace
@@ -242,29 +219,25 @@ void add_keyspace_actions(RouterShared* shared, const HistoryLimit* history, Adm
       respond(error_document(503, "starting", "this node is not serving as a member", true));
     };
   };
-  const auto named = [&when_serving, history](auto act) {
-    return when_serving(
-        [act, history](Router* router, const VerbRequest& request, const Respond& respond) {
-          const boost::json::object fields = fields_of(request.body);
-          const KeyspaceAction action{router, history, text_at(fields, "name"), request.deadline_ns,
-                                      respond};
-          if (!is_keyspace_name(action.name))
-            return respond(bad_keyspace_request(kKeyspaceNameRule));
-          act(action, fields);
-        });
+  const auto named = [&](auto act) {
+    return when_serving([=](Router* router, const VerbRequest& request, const Respond& respond) {
+      KeyspaceAction action{shared, router, history, request.deadline_ns, fields_of(request.body)};
+      if (!is_keyspace_name(action.name)) return respond(bad_keyspace_request(kKeyspaceNameRule));
+      router->calls()->spawn(act(std::move(action)), respond);
+    });
   };
-  const auto import_step = std::bind_front(run_import_step, shared);
-  const auto import_items = std::bind_front(import_into_keyspace, shared);
+  const auto list = [history](Router* router, const VerbRequest& request, const Respond& respond) {
+    router->calls()->spawn(list_keyspaces_of_cluster(history, router, request.deadline_ns),
+                           respond);
+  };
   actions->insert({
-      {"keyspaces/list",
-       {KvPermission::cluster_read, AdminKind::report,
-        when_serving(std::bind_front(list_keyspaces_of_cluster, history))}},
+      {"keyspaces/list", {KvPermission::cluster_read, AdminKind::report, when_serving(list)}},
       {"reserved-keys/count",
        {KvPermission::cluster_read, AdminKind::report, when_serving(count_hidden_keys)}},
       {"keyspaces/create", {KvPermission::admin, AdminKind::change, named(create_named_keyspace)}},
       {"keyspaces/delete", {KvPermission::admin, AdminKind::change, named(delete_named_keyspace)}},
-      {"keyspaces/import", {KvPermission::admin, AdminKind::change, named(import_step)}},
-      {"keyspaces/items", {KvPermission::admin, AdminKind::data, named(import_items)}},
+      {"keyspaces/import", {KvPermission::admin, AdminKind::change, named(run_import_step)}},
+      {"keyspaces/items", {KvPermission::admin, AdminKind::data, named(import_into_keyspace)}},
   });
 }
 

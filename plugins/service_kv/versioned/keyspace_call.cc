@@ -204,6 +204,12 @@ void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done) {
   router->calls()->soon([code, done = std::move(done)] { done({code, usual_message(code)}); });
 }
 
+Async<const KeyspaceReply*> ask_keyspace(Router* router, KeyspaceCall call) {
+  Awaited<const KeyspaceReply*> replied;
+  call_keyspace(router, std::move(call), [&](const KeyspaceReply& reply) { replied.set(&reply); });
+  co_return co_await replied;
+}
+
 Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number) {
   KvVersionedOperation operation{};
   operation.verb = verb;

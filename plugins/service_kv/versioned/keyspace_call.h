@@ -30,6 +30,8 @@ using KeyspaceDone = std::function<void(const KeyspaceReply&)>;
 
 // On the router's loop. Calls `done` once, later.
 void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done);
+// For a job, which must await it at once. The reply is borrowed until the job suspends again.
+Async<const KeyspaceReply*> ask_keyspace(Router* router, KeyspaceCall call);
 
 // A command of one operation without keys.
 Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number = 0);

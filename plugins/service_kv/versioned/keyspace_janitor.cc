@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "runtime/loops.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "versioned/keyspace_call.h"
 
@@ -18,10 +19,26 @@ constexpr uint64_t kDefaultKeyspaceRetentionNs = 3'600'000'000'000;
 // History is compacted in so many steps per retention.
 constexpr uint64_t kCompactionSteps = 16;
 
+// On a worker, because a disk may hang.
+Async<> measure_history_disk(Scope* scope, RouterShared* shared, HistoryLimit* history) {
+  const auto measure = [shared, history] {
+    uint64_t free_bytes = 0;
+    StorageStatistics statistics{};
+    statistics.struct_size = sizeof(statistics);
+    shared->storage->statistics(&statistics);
+    if (shared->host->files()->free_bytes(&free_bytes).ok()) {
+      history->set_disk(free_bytes, statistics.used_bytes);
+    }
+  };
+  while (co_await scope->sleep(kJanitorPeriodNs)) {
+    co_await on_worker(scope->loop(), shared->host->workers(), measure);
+  }
+}
+
 }  // namespace
 
 // On its router's loop.
-class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJanitor> {
+class KeyspaceJanitor::LoopJanitor {
  public:
   LoopJanitor(Router* router, uint64_t retention_ms, const HistoryLimit* history,
               KeyspaceMonitor* monitor)
@@ -43,10 +60,9 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
       Visit& last = visits_[group];
       const Stamp stamp{replica->leads() ? replica->status().term : 0,
                         replica->machine()->keyspaces().generation(), level()};
-      if (last.calls != 0 || (last.stamp == stamp && !is_due(last))) continue;
+      if (last.is_running || (last.stamp == stamp && !is_due(last))) continue;
       last = {stamp, loop()->now_ns(), UINT64_MAX};
-      call(group, keyspace_verb("", kListKeyspaces),
-           [this, group](const KeyspaceReply& reply) { listed(group, reply); });
+      router_->calls()->spawn(visit_shard(group));
     }
   }
 
@@ -57,7 +73,7 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
     Stamp stamp;
     uint64_t started_ns = 0;
     uint64_t due_ms = 0;  // of the next one, unless a keyspace changes
-    uint32_t calls = 0;
+    bool is_running = false;
     // The histories that were within their limits, by root. A limit can fall.
     std::map<std::string, uint64_t> history_bytes = {};
 
@@ -85,7 +101,7 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
       ShardReplica* replica = router_->replica(group);
       const bool is_held =
           router_->serving() && replica && replica->machine() && replica->owns_slots();
-      if (is_held || visit.calls != 0 || visit.stamp == Stamp()) continue;
+      if (is_held || visit.is_running || visit.stamp == Stamp()) continue;
       visit = {};
       monitor_->forget(group);
     }
@@ -93,30 +109,30 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
 
   uint64_t wall_ms() const { return router_->host()->clock()->wall_ms(); }
 
-  // A stale read leaves a quiescent shard asleep.
-  void call(uint32_t group, Buffer command, KeyspaceDone next, uint64_t history_bytes = 0) {
-    ++visits_[group].calls;
-    call_keyspace(
-        router_,
-        {std::move(command),
-         loop()->now_ns() + kDefaultTimeoutNs,
-         KvConsistency::stale,
-         false,
-         {},
-         group,
-         {.history_bytes = history_bytes}},
-        [self = shared_from_this(), group, next = std::move(next)](const KeyspaceReply& reply) {
-          Visit& visit = self->visits_[group];
-          --visit.calls;
-          if (reply.code != KvCode::ok) visit.due_ms = 0;
-          if (reply.code == KvCode::ok) next(reply);
-        });
+  // A stale read leaves a quiescent shard asleep. A failure gives null, and makes a visit due.
+  Async<const KeyspaceReply*> ask(uint32_t group, Buffer command, uint64_t history_bytes = 0) {
+    KeyspaceCall call{std::move(command), loop()->now_ns() + kDefaultTimeoutNs,
+                      KvConsistency::stale};
+    call.group = group;
+    call.limits = {.history_bytes = history_bytes};
+    const KeyspaceReply* reply = co_await ask_keyspace(router_, std::move(call));
+    if (reply->code == KvCode::ok) co_return reply;
+    visits_[group].due_ms = 0;
+    co_return nullptr;
   }
 
-  void listed(uint32_t group, const KeyspaceReply& reply) {
+  Async<> visit_shard(uint32_t group) {
+    visits_[group].is_running = true;
+    const KeyspaceReply* listing = co_await ask(group, keyspace_verb("", kListKeyspaces));
+    if (listing) co_await maintain(group, *listing);
+    visits_[group].is_running = false;
+  }
+
+  Async<> maintain(uint32_t group, const KeyspaceReply& listing) {
     Visit& visit = visits_[group];
     KeyspaceMonitor::States states;
-    for (const KvVersionedItem& item : reply.items) {
+    std::vector<Async<>> jobs;
+    for (const KvVersionedItem& item : listing.items) {
       WireReader reader(item.value);
       const KeyspaceState state = read_keyspace_state(&reader);
       const std::string root = keyspace_root(text_of(item.key));
@@ -132,41 +148,37 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
           ages ? state.oldest_ms + retention_ms_ + retention_ms_ / kCompactionSteps : UINT64_MAX;
       visit.due_ms = std::min(visit.due_ms, due_ms);
       if (is_too_large || due_ms <= wall_ms() || (visit.is_by_leader() && state.has_garbage())) {
-        trim(group, root);
+        jobs.push_back(trim(group, root));
       }
       if (visit.is_by_leader() && item.version == 0 && state.phase == KeyspacePhase::active &&
           level() >= kKeyspaceLimitsLevel) {
-        build_index(group, root);
+        jobs.push_back(build_index(group, root));
       }
     }
     monitor_->update(group, states, loop()->now_ns());
+    return when_all(std::move(jobs));
   }
 
-  void build_index(uint32_t group, const std::string& root) {
-    call(group, keyspace_verb(root, kExtendKeyIndex),
-         [this, group, root](const KeyspaceReply& reply) {
-           if (reply.results.front().more == 0) return;
-           // The next visit continues, so that the history is trimmed in between.
-           if (loop()->now_ns() >= visits_[group].started_ns + kJanitorPeriodNs * 3 / 4) {
-             visits_[group].due_ms = 0;
-             return;
-           }
-           build_index(group, root);
-         });
+  Async<> build_index(uint32_t group, std::string root) {
+    Visit& visit = visits_[group];
+    do {
+      const KeyspaceReply* reply = co_await ask(group, keyspace_verb(root, kExtendKeyIndex));
+      if (!reply || reply->results.front().more == 0) co_return;
+    } while (loop()->now_ns() < visit.started_ns + kJanitorPeriodNs * 3 / 4);
+    // The next visit continues, so that the history is trimmed in between.
+    visit.due_ms = 0;
   }
 
-  void trim(uint32_t group, const std::string& root) {
-    const uint64_t retention_ms = visits_[group].is_by_leader() ? retention_ms_ : 0;
+  Async<> trim(uint32_t group, std::string root) {
     KvVersionedOperation operation{};
     operation.verb = kTrimKeyspace;
-    operation.number = static_cast<int64_t>(retention_ms);
-    operation.limit = wall_ms();
-    call(
-        group, encode_keyspace_command(root, {&operation, 1}),
-        [this, group, root](const KeyspaceReply& reply) {
-          if (reply.results.front().more != 0) trim(group, root);
-        },
-        history_limit(root));
+    operation.number = static_cast<int64_t>(visits_[group].is_by_leader() ? retention_ms_ : 0);
+    while (true) {
+      operation.limit = wall_ms();
+      const Buffer command = encode_keyspace_command(root, {&operation, 1});
+      const KeyspaceReply* reply = co_await ask(group, command, history_limit(root));
+      if (!reply || reply->results.front().more == 0) co_return;
+    }
   }
 
   Router* const router_;
@@ -177,49 +189,21 @@ class KeyspaceJanitor::LoopJanitor : public std::enable_shared_from_this<LoopJan
 };
 
 KeyspaceJanitor::KeyspaceJanitor(RouterShared* shared, HistoryLimit* history)
-    : shared_(shared),
-      history_(history),
-      loop_(shared->host->loop(0)),
-      monitor_(shared->host->meter(), query_interface<Notices>(shared->host)),
-      timer_(Ref<Timer>::adopt(loop_->make_timer(this))) {
+    : JobComponent(shared->host->loop(0)),
+      monitor_(shared->host->meter(), query_interface<Notices>(shared->host)) {
   const uint64_t retention_ns =
       shared->host->config()->duration_ns("keyspace_retention", kDefaultKeyspaceRetentionNs);
   for (const auto& router : shared->routers) {
     loops_.push_back(
-        std::make_shared<LoopJanitor>(router.get(), retention_ns / kNsPerMs, history, &monitor_));
+        std::make_unique<LoopJanitor>(router.get(), retention_ns / kNsPerMs, history, &monitor_));
   }
-  timer_->arm(loop_->now_ns() + kJanitorPeriodNs);
-}
-
-// On a worker, because a disk may hang.
-void KeyspaceJanitor::measure_disk() {
-  if (is_measuring_) return;
-  is_measuring_ = submit(shared_->host->workers(), [this] {
-    uint64_t free_bytes = 0;
-    StorageStatistics statistics{};
-    statistics.struct_size = sizeof(statistics);
-    shared_->storage->statistics(&statistics);
-    if (shared_->host->files()->free_bytes(&free_bytes).ok()) {
-      history_->set_disk(free_bytes, statistics.used_bytes);
-    }
-    post(loop_, [this] {
-      is_measuring_ = false;
-      if (stopped_) std::exchange(stopped_, nullptr)();
-    });
+  scope_.spawn(measure_history_disk(&scope_, shared, history));
+  scope_.every(kJanitorPeriodNs, [this] {
+    monitor_.report_imports(scope_.now_ns());
+    for (const auto& each : loops_) post(each->loop(), [&each] { each->visit_shards(); });
   });
 }
 
-void KeyspaceJanitor::run() noexcept {
-  measure_disk();
-  monitor_.report_imports(loop_->now_ns());
-  for (const auto& each : loops_) post(each->loop(), [each] { each->visit_shards(); });
-  timer_->arm(loop_->now_ns() + kJanitorPeriodNs);
-}
-
-void KeyspaceJanitor::stop(Stopped stopped) {
-  timer_ = {};
-  if (!is_measuring_) return stopped();
-  stopped_ = std::move(stopped);
-}
+KeyspaceJanitor::~KeyspaceJanitor() = default;
 
 }  // namespace grey::kv

@@ -15,26 +15,16 @@
 namespace grey::kv {
 
 // On loop 0.
-class KeyspaceJanitor final : public Component, private Task {
+class KeyspaceJanitor final : public JobComponent {
  public:
   KeyspaceJanitor(RouterShared* shared, HistoryLimit* history);
-
-  void stop(Stopped stopped) override;
+  ~KeyspaceJanitor() override;
 
  private:
   class LoopJanitor;
 
-  void run() noexcept override;
-  void measure_disk();
-
-  RouterShared* const shared_;
-  HistoryLimit* const history_;
-  Loop* const loop_;
   KeyspaceMonitor monitor_;
-  std::vector<std::shared_ptr<LoopJanitor>> loops_;
-  Ref<Timer> timer_;
-  bool is_measuring_ = false;
-  Stopped stopped_;
+  std::vector<std::unique_ptr<LoopJanitor>> loops_;
 };
 
 }  // namespace grey::kv
