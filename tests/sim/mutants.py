@@ -63,7 +63,7 @@ SERVICE_MUTANTS = {
     "read_without_second_look": (
         "request/local_reader.cc", "routing_->confirm_again(operation);",
         "if (BUG && code == KvCode::ok) return read(operation); OLD"),
-    "snapshot_without_second_round": ("txn/atomic_read.cc", "!validated && !atomic", "!BUG && OLD"),
+    "snapshot_without_second_round": ("txn/atomic_read.cc", "!round.validates && !atomic", "!BUG && OLD"),
     "snapshot_ignores_time": (
         "request/txn_read.cc", "machine->clock().has_expired(request.valid_until)",
         "(!BUG && OLD)"),
@@ -75,11 +75,11 @@ SERVICE_MUTANTS = {
     "id_without_nonce": (
         "request/txn_shared.cc", "{node, nonce_, ++birth_}", "{node, BUG ? 0 : nonce_, ++birth_}"),
     "resend_prepare": (
-        "txn/coordinator.cc", "const bool succeeded = replies_[part].take(answer);",
-        "if (BUG && answer.code == KvCode::unknown_outcome && !router_->calls()->stopping() &&"
-        " router_->calls()->loop()->now_ns() < settings_.deadline_ns) return send(answer.group,"
-        " encode_txn_part(part_for(part, CommandType::prepare)), false,"
-        " [this, part](const Operation& again) { prepared(part, again); }); OLD"),
+        "txn/coordinator.cc", "const bool succeeded = take_reply(part, *answer);",
+        "if (BUG && answer->code == KvCode::unknown_outcome && !router_->calls()->stopping() &&"
+        " router_->calls()->now_ns() < job_->settings.deadline_ns) {"
+        " Async<> again = prepare(part, encode_txn_part(part_for(part, CommandType::prepare)));"
+        " co_await again; co_return; } OLD"),
     "time_goes_on_under_locks": (
         "shard/txn_handler.cc", "lock.time = context.clock->now();",
         "OLD if (BUG) lock.time = ~ShardTime{0};"),
@@ -113,7 +113,7 @@ SERVICE_MUTANTS = {
     "merges_watched_writes": ("shard/txn_evaluation.cc", "if (is_declined_)", "if (!BUG) OLD"),
     "ttl_starts_at_prepare": ("shard/txn_handler.cc", "part.defers_ttls", "!BUG && OLD"),
     "sweep_lists_locked_keys": ("shard/due_scan.cc", "applied_(applied)", "applied_(BUG ? 0 : applied)"),
-    "revoke_needs_coordinator": ("lease/lease_job.cc", "level >= kSweptRevokeLevel", "!BUG && OLD"),
+    "revoke_needs_coordinator": ("lease/lease_job.cc", "job.level() >= kSweptRevokeLevel", "!BUG && OLD"),
     "journal_omits_touches": (
         "shard/journal_records.cc", "const ByteView value = operation.value;",
         "OLD if (ValueRecord record; BUG && decode_value_record(value, &record).ok() && record.revision < revision"

@@ -214,9 +214,9 @@ void serve_txn(ClientContext* client, const KvTxnRequest& request, const KvTxnOp
       deliver_txn_answer({denial.code, denial.message.c_str()}, admitted);
     });
   }
-  TxnJob::start(client->service->shared, client->router(), request, options,
-                owner_check_for(client, request), client->account.get(), admitted->is_over_quota(),
-                admitted);
+  start_txn(client->service->shared, client->router(), request, options,
+            owner_check_for(client, request), client->account.get(), admitted->is_over_quota(),
+            admitted);
 }
 
 // Passes a response to a caller of grey.kv_txn/1. Deletes itself.

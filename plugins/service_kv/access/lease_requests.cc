@@ -29,7 +29,7 @@ void serve_lease(ClientContext* client, const LeaseRequest& request, AdmittedLea
   const Authorizer& authorizer = client->authorizer;
   const Principal& principal = authorizer.principal();
   const bool only_own = authorizer.mode() == KvAccessMode::enforced && !principal.admin;
-  LeaseJob::start(client->service->shared, client->router(), request,
+  start_lease_job(client->service->shared, client->router(), request,
                   {principal.identity, only_own, make_owner_check(client)}, done);
 }
 

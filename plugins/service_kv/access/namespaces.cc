@@ -139,15 +139,11 @@ Async<NamespaceResult> reserve_namespace(NamespaceCall call) {
   // An error is ignored, because the leader may succeed where this replica cannot.
   NamespaceResult read = co_await read_marker(call, KvConsistency::stale);
   if (read.is_reserved()) co_return read;
-  while (true) {
-    if (call.router->refusal() != KvCode::ok) co_return NamespaceResult(call.router->refusal());
-    if (call.control().cluster.level >= kTxnLevel) break;
-    Resumer paused;
-    const Refusal refusal = wait_for_level(call.router, kTxnLevel, call.deadline_ns,
-                                           kNamespacesNeedLevel, [&paused] { paused.resume(); });
-    if (refusal.code != KvCode::ok) co_return NamespaceResult(refusal.code, refusal.message);
-    co_await paused;
-  }
+  if (call.router->refusal() != KvCode::ok) co_return NamespaceResult(call.router->refusal());
+  const Refusal refusal =
+      co_await wait_for_level(call.router, kTxnLevel, call.deadline_ns, kNamespacesNeedLevel);
+  if (call.router->refusal() != KvCode::ok) co_return NamespaceResult(call.router->refusal());
+  if (refusal.code != KvCode::ok) co_return NamespaceResult(refusal.code, refusal.message);
   NamespaceResult listed = co_await look_for_keys(call);
   if (listed.code == KvCode::busy) {
     // When many clients reserve at once, one listing is enough.

@@ -1,7 +1,9 @@
 #include "lease/lease_job.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
+#include <vector>
 
 #include "grey/glue/crc32c.h"
 #include "grey/glue/mark.h"
@@ -24,6 +26,213 @@ constexpr uint64_t kGrantMarginNs = 50'000'000;
 constexpr uint64_t kRevokeTakeoverMs = 250;
 constexpr uint64_t kRevokePollNs = 30'000'000;
 
+struct LeaseJob {
+  uint32_t level() const { return router->current_topology()->control->cluster.level; }
+  uint32_t home() const { return home_of(request.id, router->map()); }
+  // Exactly one of these ends the request.
+  void succeed(const LeaseResult& result) const;
+  void fail(KvCode code, const char* message = "") const;
+
+  RouterShared* shared;
+  Router* router;
+  LeaseRequest request;
+  LeaseClient client;
+  KvLeaseDone* done;
+  bool in_doubt = false;  // a step may have been applied before its shard split
+};
+
+void LeaseJob::succeed(const LeaseResult& result) const {
+  KvLeaseResponse response{};
+  response.struct_size = sizeof(response);
+  response.message = "";
+  std::ranges::copy(request.id, response.lease);
+  response.ttl_ms = lease_ttl_ms(request.id);
+  response.remaining_ms = result.remaining_ms;
+  response.owner = view_of(result.owner);
+  done->done(&response);
+  router->ended(0);
+}
+
+void LeaseJob::fail(KvCode code, const char* message) const {
+  refuse_lease_request(in_doubt ? KvCode::unknown_outcome : code, in_doubt ? "" : message, done);
+  router->ended(0);
+}
+
+LeaseId random_lease_id(const LeaseRequest& request, Random* random) {
+  const uint32_t slot = request.slot ? *request.slot : random->next() % kSlots;
+  const uint64_t random_bits = random->next();
+  return make_lease_id(static_cast<uint16_t>(slot), static_cast<uint32_t>(request.ttl_ms),
+                       random_bits, static_cast<uint16_t>(random->next()));
+}
+
+// Every attempt must reach the shard that has the session, and can recall only the id's nonce. The
+// rest of the id therefore follows from the request.
+LeaseId session_lease_id(const LeaseRequest& request, uint64_t nonce) {
+  const KvSession& session = request.session;
+  const std::string serial = std::to_string(session.serial);
+  const uint32_t hash =
+      crc32c(view_of(serial), crc32c({session.session_id, sizeof(session.session_id)}));
+  return make_lease_id(static_cast<uint16_t>(request.slot.value_or(hash % kSlots)),
+                       static_cast<uint32_t>(request.ttl_ms), nonce,
+                       static_cast<uint16_t>(hash >> 16));
+}
+
+std::optional<CommandSession> grant_session(const LeaseJob& job) {
+  if (job.request.session.has_session == 0) return std::nullopt;
+  CommandSession session{{}, job.request.session.serial, job.shared->session_retention_ms};
+  std::ranges::copy(job.request.session.session_id, session.client.begin());
+  session.fingerprint =
+      crc32c(view_of(job.client.identity), crc32c(view_of_lease(session_lease_id(job.request, 0))));
+  return session;
+}
+
+Async<> serve_grant(LeaseJob* job) {
+  LeaseRequest& request = job->request;
+  InternalCalls* calls = job->router->calls();
+  LeaseLimit* limit = job->shared->lease_limit(calls->loop());
+  Random* random = job->shared->host->random();
+  const std::optional<CommandSession> session = grant_session(*job);
+  uint32_t attempts = 0;
+  while (true) {
+    const LeaseId id =
+        session ? session_lease_id(request, random->next()) : random_lease_id(request, random);
+    request.id = id;
+    const uint64_t leases = limit->of(job->home());
+    Awaited<LeaseReply> replied;
+    job->router->lease_calls()->call(job->home(),
+                                     {LeaseVerb::grant, id, leases, job->client.identity, session},
+                                     request.deadline_ns, replied.callback());
+    const LeaseReply reply = co_await replied;
+    if (session) {
+      job->in_doubt = reply.code != KvCode::ok && (job->in_doubt || reply.may_be_applied);
+      request.id = session_lease_id(request, reply.pending);
+    }
+    if (reply.code == kMoved) continue;
+    if (reply.is(LeaseOutcome::serial_expired)) co_return job->fail(KvCode::session_expired);
+    if (reply.is(LeaseOutcome::serial_reused)) {
+      co_return job->fail(KvCode::bad_request,
+                          "another write already used this session serial; no lease was granted");
+    }
+    if (reply.is(LeaseOutcome::done)) {
+      if (request.id == id) {  // otherwise an earlier attempt has granted it
+        job->shared->leases_granted->add(1);
+        limit->count_grant(job->home());
+      }
+      co_return job->succeed(reply);
+    }
+    // Another shard may have a quorum or space. An unacknowledged lease has no keys and expires.
+    const bool may_help = !request.slot || reply.code == KvCode::unknown_outcome;
+    if (may_help && !session && ++attempts < kGrantAttempts && !calls->stopping() &&
+        calls->now_ns() + kGrantMarginNs < request.deadline_ns) {
+      continue;
+    }
+    if (reply.code != KvCode::ok) co_return job->fail(reply.code, reply.message);
+    const bool has_risen = co_await limit->reconsider(job->home(), leases);
+    if (!has_risen) co_return job->fail(KvCode::busy, kTooManyLeases);
+  }
+}
+
+// Polls until the group has deleted the lease's keys, which gives `missing`.
+Async<LeaseReply> end_lease_in(const LeaseJob* job, uint32_t group) {
+  const uint64_t deadline_ns = job->request.deadline_ns;
+  while (true) {
+    LeaseReply reply = co_await job->router->lease_calls()->ask(group, LeaseVerb::end,
+                                                                job->request.id, 0, deadline_ns);
+    if (reply.code == kMoved) GREY_MARK("split: a revoke follows a shard to its children");
+    if (!reply.is(LeaseOutcome::done)) co_return reply;
+    if (!co_await job->router->calls()->retry_after(kRevokePollNs, deadline_ns)) co_return reply;
+  }
+}
+
+// These two return whether all keys there are deleted.
+Async<bool> end_references(const LeaseJob* job, std::span<const uint32_t> listed);
+
+Async<bool> end_reference(const LeaseJob* job, uint32_t group) {
+  const LeaseReply reply = co_await end_lease_in(job, group);
+  if (reply.code != kMoved) co_return reply.is(LeaseOutcome::missing);
+  co_return co_await end_references(job, std::span(&group, 1));
+}
+
+Async<bool> end_references(const LeaseJob* job, std::span<const uint32_t> listed) {
+  std::vector<Async<bool>> endings;
+  for (const uint32_t group : reference_groups(job->request.id, listed, job->router->map())) {
+    endings.push_back(end_reference(job, group));
+  }
+  const std::vector<bool> ended = co_await when_all(std::move(endings));
+  co_return std::ranges::count(ended, false) == 0;
+}
+
+// The home ends last, so that a revoke that is repeated after a crash still finds the other shards.
+// `is_swept`: the home's sweep finishes the revoke if this job does not.
+Async<> finish_revoke(const LeaseJob* job, uint32_t home, const LeaseResult& closed,
+                      bool is_swept) {
+  std::vector<uint32_t> listed = closed.groups;
+  while (co_await end_references(job, listed)) {
+    const LeaseReply reply = co_await end_lease_in(job, home);
+    if (reply.is(LeaseOutcome::missing)) co_return job->succeed(closed);
+    if (reply.code != kMoved) break;
+    listed.assign(1, std::exchange(home, job->home()));  // stands for the new home's siblings
+  }
+  // The other shards will ask the home, whose own keys need not wait for them. Ending a swept
+  // revoke would erase the list of shards that the home still has to notify.
+  if (!is_swept) {
+    job->router->lease_calls()->call(job->home(), {LeaseVerb::end, job->request.id},
+                                     job->router->own_loop()->now_ns() + kDefaultTimeoutNs,
+                                     [](const LeaseReply&) {});
+  }
+  job->fail(KvCode::unknown_outcome,
+            "the lease is revoked, but not all of its keys were deleted in time; a shard "
+            "that is unavailable deletes them within a minute of its return");
+}
+
+// Keep-alives are frequent, so they use no further frame.
+Async<> run_lease_job(LeaseJob job) {
+  const LeaseRequest& request = job.request;
+  job.router->begun(0);
+  const bool has_session = request.session.has_session != 0;
+  const uint32_t needed = has_session ? kGrantSessionLevel : kTxnLevel;
+  if (job.level() < needed) {
+    const char* too_low = has_session ? kGrantSessionsNeedLevel : kLeasesNeedLevel;
+    const Refusal refusal =
+        co_await wait_for_level(job.router, needed, request.deadline_ns, too_low);
+    if (refusal.code != KvCode::ok) {
+      co_await job.router->calls()->yield();  // no response inside submit()
+      co_return job.fail(refusal.code, refusal.message);
+    }
+  }
+  if (request.verb == KvLeaseVerb::grant) co_return co_await serve_grant(&job);
+
+  const bool revokes = request.verb == KvLeaseVerb::revoke;
+  while (true) {
+    const uint32_t home = job.home();
+    const bool is_swept = revokes && job.level() >= kSweptRevokeLevel;
+    LeaseStep step{LeaseVerb::look, request.id, is_swept ? kRevokeTakeoverMs : 0};
+    if (job.client.only_own) step.identity = job.client.identity;
+    if (request.verb == KvLeaseVerb::keep_alive) step.verb = LeaseVerb::refresh;
+    if (revokes) step.verb = LeaseVerb::close;
+    Awaited<LeaseReply> replied;
+    job.router->lease_calls()->call(home, std::move(step), request.deadline_ns, replied.callback());
+    const LeaseReply reply = co_await replied;
+    job.in_doubt = reply.code != KvCode::ok && (job.in_doubt || reply.may_be_applied);
+    if (reply.code == kMoved) continue;
+
+    if (reply.code != KvCode::ok) co_return job.fail(reply.code, reply.message);
+    if (reply.outcome == LeaseOutcome::missing) {
+      co_return job.fail(KvCode::not_found, "the lease has expired, was revoked or never existed");
+    }
+    const std::optional<Denial> denied = job.client.check(reply.owner);
+    if (denied &&
+        (reply.outcome == LeaseOutcome::not_owner || request.verb == KvLeaseVerb::inspect)) {
+      co_return job.fail(denied->code, denied->message.c_str());
+    }
+    if (reply.outcome != LeaseOutcome::done) {
+      co_return job.fail(KvCode::busy, "the access rules have changed during the request; retry");
+    }
+    if (revokes) co_return co_await finish_revoke(&job, home, reply, is_swept);
+    co_return job.succeed(reply);
+  }
+}
+
 }  // namespace
 
 LeaseRequest::LeaseRequest(const KvLeaseRequest& request, const KvSession& of_session)
@@ -43,7 +252,7 @@ void refuse_lease_request(KvCode code, const char* message, KvLeaseDone* done) {
   done->done(&response);
 }
 
-void LeaseJob::start(RouterShared* shared, Router* router, const LeaseRequest& request,
+void start_lease_job(RouterShared* shared, Router* router, const LeaseRequest& request,
                      LeaseClient client, KvLeaseDone* done) {
   Refusal refusal{router->refusal()};
   const bool uses_reserve = request.has_priority() && router->has_reserve();
@@ -57,199 +266,11 @@ void LeaseJob::start(RouterShared* shared, Router* router, const LeaseRequest& r
     refusal = {KvCode::bad_request, "session serials start at 1"};
   }
   if (refusal.code == KvCode::ok) {
-    return (new LeaseJob(shared, router, request, std::move(client), done))->run();
+    return router->calls()->spawn(
+        run_lease_job({shared, router, request, std::move(client), done}));
   }
   post(router->own_loop(),
        [refusal, done] { refuse_lease_request(refusal.code, refusal.message, done); });
-}
-
-LeaseJob::LeaseJob(RouterShared* shared, Router* router, const LeaseRequest& request,
-                   LeaseClient client, KvLeaseDone* done)
-    : shared_(shared), router_(router), request_(request), client_(std::move(client)), done_(done) {
-  router_->begun(0);
-}
-
-LeaseJob::~LeaseJob() {
-  router_->ended(0);
-}
-
-void LeaseJob::run() {
-  const uint32_t level = router_->current_topology()->control->cluster.level;
-  const bool has_session = request_.session.has_session != 0;
-  const uint32_t needed = has_session ? kGrantSessionLevel : kTxnLevel;
-  if (level < needed) {
-    const Refusal refusal =
-        wait_for_level(router_, needed, request_.deadline_ns,
-                       has_session ? kGrantSessionsNeedLevel : kLeasesNeedLevel, [this] { run(); });
-    if (refusal.code == KvCode::ok) return;
-    return router_->calls()->soon([this, refusal] { respond(refusal.code, refusal.message); });
-  }
-  if (request_.verb == KvLeaseVerb::grant) return has_session ? grant_once() : grant();
-  LeaseStep step{LeaseVerb::look, request_.id, 0, client_.only_own ? client_.identity : ""};
-  if (request_.verb == KvLeaseVerb::keep_alive) step.verb = LeaseVerb::refresh;
-  if (request_.verb == KvLeaseVerb::revoke) {
-    step.verb = LeaseVerb::close;
-    is_swept_ = level >= kSweptRevokeLevel;
-    if (is_swept_) step.amount = kRevokeTakeoverMs;
-  }
-  home_ = home();
-  router_->lease_calls()->call(home_, std::move(step), request_.deadline_ns,
-                               [this](const LeaseReply& reply) { found(reply); });
-}
-
-void LeaseJob::grant() {
-  Random* random = shared_->host->random();
-  const uint32_t slot = request_.slot ? *request_.slot : random->next() % kSlots;
-  const uint64_t random_bits = random->next();
-  request_.id = make_lease_id(static_cast<uint16_t>(slot), static_cast<uint32_t>(request_.ttl_ms),
-                              random_bits, static_cast<uint16_t>(random->next()));
-  leases_ = limit()->of(home());
-  router_->lease_calls()->call(home(), {LeaseVerb::grant, request_.id, leases_, client_.identity},
-                               request_.deadline_ns,
-                               [this](const LeaseReply& reply) { granted(reply); });
-}
-
-// Every attempt must reach the shard that has the session, and can recall only the id's nonce. The
-// rest of the id therefore follows from the request.
-void LeaseJob::grant_once() {
-  CommandSession session{{}, request_.session.serial, shared_->session_retention_ms};
-  std::ranges::copy(request_.session.session_id, session.client.begin());
-  const std::string serial = std::to_string(session.serial);
-  const uint32_t hash =
-      crc32c(view_of(serial), crc32c({session.client.data(), session.client.size()}));
-  const auto id_with = [this, hash](uint64_t nonce) {
-    return make_lease_id(static_cast<uint16_t>(request_.slot.value_or(hash % kSlots)),
-                         static_cast<uint32_t>(request_.ttl_ms), nonce,
-                         static_cast<uint16_t>(hash >> 16));
-  };
-  session.fingerprint = crc32c(view_of(client_.identity), crc32c(view_of_lease(id_with(0))));
-  const LeaseId id = id_with(shared_->host->random()->next());
-  const auto replied = [this, id, id_with](const LeaseReply& reply) {
-    in_doubt_ = in_doubt_ || reply.may_be_applied;
-    if (reply.code == kMoved) return grant_once();
-    if (reply.code == KvCode::ok) in_doubt_ = false;
-    if (reply.is(LeaseOutcome::serial_expired)) return respond(KvCode::session_expired);
-    if (reply.is(LeaseOutcome::serial_reused)) {
-      return respond(KvCode::bad_request,
-                     "another write already used this session serial; no lease was granted");
-    }
-    request_.id = id_with(reply.pending);
-    if (!reply.is(LeaseOutcome::done) || request_.id == id) return granted(reply);
-    result_ = static_cast<const LeaseResult&>(reply);
-    respond(KvCode::ok);
-  };
-  const uint32_t group = home_of(id, router_->map());
-  leases_ = limit()->of(group);
-  router_->lease_calls()->call(group, {LeaseVerb::grant, id, leases_, client_.identity, session},
-                               request_.deadline_ns, replied);
-}
-
-// Another shard may have a quorum or space for it. An unacknowledged lease has no keys and expires.
-void LeaseJob::granted(const LeaseReply& reply) {
-  if (reply.is(LeaseOutcome::done)) {
-    shared_->leases_granted->add(1);
-    limit()->count_grant(home());
-    result_ = static_cast<const LeaseResult&>(reply);
-    return respond(KvCode::ok);
-  }
-  if (reply.code == kMoved) return grant();
-  const bool may_help = !request_.slot || reply.code == KvCode::unknown_outcome;
-  if (may_help && request_.session.has_session == 0 && ++attempts_ < kGrantAttempts &&
-      !router_->calls()->stopping() &&
-      router_->own_loop()->now_ns() + kGrantMarginNs < request_.deadline_ns) {
-    return grant();
-  }
-  if (reply.code != KvCode::ok) return respond(reply.code, reply.message);
-  limit()->reconsider(home(), leases_, [this](bool has_risen) {
-    has_risen ? run() : respond(KvCode::busy, kTooManyLeases);
-  });
-}
-
-void LeaseJob::found(const LeaseReply& reply) {
-  in_doubt_ = reply.code != KvCode::ok && (in_doubt_ || reply.may_be_applied);
-  if (reply.code == kMoved) return run();
-  if (reply.code != KvCode::ok) return respond(reply.code, reply.message);
-  if (reply.outcome == LeaseOutcome::missing) {
-    return respond(KvCode::not_found, "the lease has expired, was revoked or never existed");
-  }
-  const std::optional<Denial> denied = client_.check(reply.owner);
-  if (denied &&
-      (reply.outcome == LeaseOutcome::not_owner || request_.verb == KvLeaseVerb::inspect)) {
-    return respond(denied->code, denied->message.c_str());
-  }
-  if (reply.outcome != LeaseOutcome::done) {
-    return respond(KvCode::busy, "the access rules have changed during the request; retry");
-  }
-  result_ = static_cast<const LeaseResult&>(reply);
-  if (request_.verb != KvLeaseVerb::revoke) return respond(KvCode::ok);
-  // The home ends last, so that a revoke that is repeated after a crash still finds the other
-  // shards.
-  end_in_references(reply.groups);
-}
-
-void LeaseJob::end_in_references(std::span<const uint32_t> listed) {
-  const std::set<uint32_t> groups = reference_groups(request_.id, listed, router_->map());
-  ending_ += groups.size();
-  for (const uint32_t group : groups) end_in(group);
-  if (ending_ != 0) return;
-  if (!incomplete_) {
-    is_ending_home_ = true;
-    return end_in(home_);
-  }
-  respond_incomplete();
-}
-
-void LeaseJob::end_in(uint32_t group) {
-  router_->lease_calls()->call(group, {LeaseVerb::end, request_.id}, request_.deadline_ns,
-                               [this, group](const LeaseReply& reply) { ended_in(group, reply); });
-}
-
-void LeaseJob::ended_in(uint32_t group, const LeaseReply& reply) {
-  InternalCalls* calls = router_->calls();
-  if (reply.is(LeaseOutcome::done) && !calls->stopping() &&
-      calls->loop()->now_ns() + kRevokePollNs < request_.deadline_ns) {
-    return calls->after(kRevokePollNs, [this, group] { end_in(group); });
-  }
-  const bool was_home = std::exchange(is_ending_home_, false);
-  if (!was_home) --ending_;
-  if (reply.code == kMoved) {
-    GREY_MARK("split: a revoke follows a shard to its children");
-    if (was_home) home_ = home();
-    return end_in_references({&group, 1});
-  }
-  incomplete_ = incomplete_ || !reply.is(LeaseOutcome::missing);
-  was_home && !incomplete_ ? respond(KvCode::ok) : end_in_references({});
-}
-
-void LeaseJob::respond_incomplete() {
-  // The other shards will ask the home, whose own keys need not wait for them. Ending a swept
-  // revoke would erase the list of shards that the home still has to notify.
-  if (!is_swept_) {
-    router_->lease_calls()->call(home(), {LeaseVerb::end, request_.id},
-                                 router_->own_loop()->now_ns() + kDefaultTimeoutNs,
-                                 [](const auto&) {});
-  }
-  respond(KvCode::unknown_outcome,
-          "the lease is revoked, but not all of its keys were deleted in time; a shard "
-          "that is unavailable deletes them within a minute of its return");
-}
-
-void LeaseJob::respond(KvCode code, const char* message) {
-  if (code != KvCode::ok && in_doubt_) {
-    refuse_lease_request(KvCode::unknown_outcome, "", done_);
-  } else if (code != KvCode::ok) {
-    refuse_lease_request(code, message, done_);
-  } else {
-    KvLeaseResponse response{};
-    response.struct_size = sizeof(response);
-    response.message = "";
-    std::ranges::copy(request_.id, response.lease);
-    response.ttl_ms = lease_ttl_ms(request_.id);
-    response.remaining_ms = result_.remaining_ms;
-    response.owner = view_of(result_.owner);
-    done_->done(&response);
-  }
-  delete this;
 }
 
 }  // namespace grey::kv

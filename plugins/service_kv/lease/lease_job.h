@@ -4,9 +4,7 @@
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
-#include <vector>
 
 #include "grey/kv_lease_sessions.h"
 #include "grey/kv_leases.h"
@@ -36,47 +34,9 @@ struct LeaseClient {
   OwnerCheck check;
 };
 
-// Deletes itself after its one response. On the loop of its router.
-class LeaseJob {
- public:
-  // As KvLeases::submit(). The deadline is not 0.
-  static void start(RouterShared* shared, Router* router, const LeaseRequest& request,
-                    LeaseClient client, KvLeaseDone* done);
-
- private:
-  LeaseJob(RouterShared* shared, Router* router, const LeaseRequest& request, LeaseClient client,
-           KvLeaseDone* done);
-  ~LeaseJob();
-
-  void run();
-  uint32_t home() const { return home_of(request_.id, router_->map()); }
-  LeaseLimit* limit() const { return shared_->lease_limit(router_->own_loop()); }
-  void end_in_references(std::span<const uint32_t> listed);
-  void grant();
-  void grant_once();
-  void granted(const LeaseReply& reply);
-  void found(const LeaseReply& reply);
-  void end_in(uint32_t group);
-  void ended_in(uint32_t group, const LeaseReply& reply);
-  void respond_incomplete();
-  void respond(KvCode code, const char* message = "");
-
-  RouterShared* const shared_;
-  Router* const router_;
-  LeaseRequest request_;
-  const LeaseClient client_;
-  KvLeaseDone* const done_;
-  LeaseResult result_;
-  uint32_t attempts_ = 0;  // of a grant
-  uint64_t leases_ = 0;    // the limit of its last attempt
-  bool in_doubt_ = false;  // a step may have been applied before its shard split
-  // Of a revoke.
-  size_t ending_ = 0;  // groups besides the home
-  uint32_t home_ = 0;  // that closed it, or the heir of that group whose siblings are being ended
-  bool is_ending_home_ = false;
-  bool is_swept_ = false;  // the home's sweep finishes the revoke if this job does not
-  bool incomplete_ = false;
-};
+// As KvLeases::submit(), on the router's loop. The deadline is not 0.
+void start_lease_job(RouterShared* shared, Router* router, const LeaseRequest& request,
+                     LeaseClient client, KvLeaseDone* done);
 
 // Calls `done` with a failure, before it returns.
 void refuse_lease_request(KvCode code, const char* message, KvLeaseDone* done);

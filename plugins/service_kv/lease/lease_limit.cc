@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "layout/keyspace_levels.h"
 #include "request/router.h"
@@ -19,7 +20,7 @@ constexpr uint64_t kCensusPeriodPerShardNs = 10'000'000;
 
 uint64_t LeaseLimit::of(uint32_t group) {
   if (!uses_census_) return share_of(group);
-  if (is_census_due()) start_census();
+  if (is_census_due()) router_->calls()->spawn(take_census());
   const auto own = counts_.find(group);
   const uint64_t elsewhere = total_ - (own == counts_.end() ? 0 : own->second);
   return max_leases_ - std::min(max_leases_, elsewhere);
@@ -32,13 +33,18 @@ void LeaseLimit::count_grant(uint32_t group) {
 }
 
 void LeaseLimit::reconsider(uint32_t group, uint64_t refused_at, std::function<void(bool)> done) {
-  auto decide = [this, group, refused_at, done = std::move(done)] { done(of(group) > refused_at); };
-  if (is_census_due()) start_census();
-  if (unanswered_ == 0) {
+  router_->calls()->spawn(reconsider(group, refused_at), std::move(done));
+}
+
+Async<bool> LeaseLimit::reconsider(uint32_t group, uint64_t refused_at) {
+  if (is_census_due()) router_->calls()->spawn(take_census());
+  if (is_counting_) {
+    co_await router_->calls()->wait(&counted_);
+  } else {
     uses_census_ = !counts_.empty();
-    return router_->calls()->soon(std::move(decide));
+    co_await router_->calls()->yield();
   }
-  waiting_.emplace_back(std::move(decide));
+  co_return of(group) > refused_at;
 }
 
 // Each split halves the share. It limits only new grants, so inherited leases stay.
@@ -49,34 +55,33 @@ uint64_t LeaseLimit::share_of(uint32_t group) const {
 }
 
 bool LeaseLimit::is_census_due() const {
-  return unanswered_ == 0 && router_->own_loop()->now_ns() >= next_census_ns_ &&
+  return !is_counting_ && router_->own_loop()->now_ns() >= next_census_ns_ &&
          router_->current_topology()->control->cluster.level >= kKeyspaceLimitsLevel;
 }
 
 // A stale read leaves a quiescent shard asleep. One that does not respond keeps its last count.
-void LeaseLimit::start_census() {
+Async<> LeaseLimit::count_leases(uint32_t group) {
   KvVersionedOperation list{};
   list.verb = kListKeyspaces;
-  const Buffer command = encode_keyspace_command("", {&list, 1});
-  for (const uint32_t group : router_->map().live()) {
-    ++unanswered_;
-    InternalCall call{OperationKind::keyspace_read, group, command,
-                      router_->own_loop()->now_ns() + kCensusTimeoutNs};
-    call.consistency = KvConsistency::stale;
-    router_->calls()->call(std::move(call), [this, group](const Operation& read) {
-      KeyspaceReply reply;
-      if (read.code == KvCode::ok && reply.decode(read.value) && reply.code == KvCode::ok) {
-        total_ -= std::exchange(counts_[group], reply.results.front().count);
-        total_ += counts_[group];
-      }
-      if (--unanswered_ == 0) end_census();
-    });
-  }
+  InternalCall call{OperationKind::keyspace_read, group, encode_keyspace_command("", {&list, 1}),
+                    router_->own_loop()->now_ns() + kCensusTimeoutNs};
+  call.consistency = KvConsistency::stale;
+  const ShardReply read = co_await router_->calls()->ask_shard(std::move(call));
+  KeyspaceReply reply;
+  if (read->code != KvCode::ok || !reply.decode(read->value) || reply.code != KvCode::ok) co_return;
+  total_ -= std::exchange(counts_[group], reply.results.front().count);
+  total_ += counts_[group];
 }
 
-void LeaseLimit::end_census() {
+Async<> LeaseLimit::take_census() {
+  is_counting_ = true;
+  std::vector<Async<>> reads;
+  for (const uint32_t group : router_->map().live()) reads.push_back(count_leases(group));
+  co_await when_all(std::move(reads));
+  is_counting_ = false;
+
   std::map<uint32_t, uint64_t> live;
-  uses_census_ = !waiting_.empty();
+  uses_census_ = counted_.has_waiters();
   total_ = 0;
   for (const uint32_t group : router_->map().live()) {
     total_ += live[group] = counts_[group];
@@ -85,7 +90,7 @@ void LeaseLimit::end_census() {
   counts_ = std::move(live);
   next_census_ns_ = router_->own_loop()->now_ns() +
                     std::max(kMinCensusPeriodNs, counts_.size() * kCensusPeriodPerShardNs);
-  for (const auto& decide : std::exchange(waiting_, {})) decide();
+  counted_.notify();
 }
 
 }  // namespace grey::kv

@@ -9,7 +9,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <vector>
+
+#include "runtime/scope.h"
 
 namespace grey::kv {
 
@@ -27,14 +28,15 @@ class LeaseLimit {
   // A grant is refused if the shard has this many.
   uint64_t of(uint32_t group);
   void count_grant(uint32_t group);
-  // A grant has been refused at the limit `refused_at`. Calls `done` once, later.
+  // A grant has been refused at the limit `refused_at`. Returns whether the limit has risen.
+  Async<bool> reconsider(uint32_t group, uint64_t refused_at);
   void reconsider(uint32_t group, uint64_t refused_at, std::function<void(bool has_risen)> done);
 
  private:
   uint64_t share_of(uint32_t group) const;
   bool is_census_due() const;
-  void start_census();
-  void end_census();
+  Async<> take_census();
+  Async<> count_leases(uint32_t group);
 
   Router* const router_;
   const uint64_t max_leases_;
@@ -42,8 +44,8 @@ class LeaseLimit {
   std::map<uint32_t, uint64_t> counts_;  // by group
   uint64_t total_ = 0;
   uint64_t next_census_ns_ = 0;
-  size_t unanswered_ = 0;  // shards of the current census
-  std::vector<std::function<void()>> waiting_;
+  bool is_counting_ = false;
+  Signal counted_;
 };
 
 }  // namespace grey::kv

@@ -52,6 +52,13 @@ void LeaseCalls::call(uint32_t group, LeaseStep step, uint64_t deadline_ns, Done
   if (batch.steps.size() == kMaxLeaseSteps) send(key, std::move(batches_.extract(key).mapped()));
 }
 
+Async<LeaseReply> LeaseCalls::ask(uint32_t group, LeaseVerb verb, LeaseId id, uint64_t amount,
+                                  uint64_t deadline_ns) {
+  Awaited<LeaseReply> replied;
+  call(group, {verb, id, amount}, deadline_ns, replied.callback());
+  co_return co_await replied;
+}
+
 void LeaseCalls::send(const BatchKey& key, Batch batch) {
   const auto replied = [done = std::move(batch.done)](const Operation& answer) {
     LeaseReply reply{{}, answer.code, answer.message, answer.write().doubtful};
@@ -71,15 +78,17 @@ void LeaseCalls::send(const BatchKey& key, Batch batch) {
 }
 
 void LeaseCalls::check_reference(uint32_t group, const LeaseId& id, const ShardMap& map) {
-  const auto deadline_ns = [this] { return calls_->loop()->now_ns() + kReferenceCheckNs; };
-  call(home_of(id, map), {LeaseVerb::look, id}, deadline_ns(),
-       [this, group, id, deadline_ns](const LeaseReply& reply) {
-         if (reply.code != KvCode::ok || calls_->stopping()) return;
-         const bool alive = reply.outcome == LeaseOutcome::done;
-         if (!alive) GREY_MARK("lease: a shard learns from the home that a lease has ended");
-         call(group, {alive ? LeaseVerb::extend : LeaseVerb::end, id, reply.remaining_ms},
-              deadline_ns(), [](const LeaseReply&) {});
-       });
+  calls_->spawn(follow_home(group, id, home_of(id, map)));
+}
+
+Async<> LeaseCalls::follow_home(uint32_t group, LeaseId id, uint32_t home) {
+  const LeaseReply reply =
+      co_await ask(home, LeaseVerb::look, id, 0, calls_->now_ns() + kReferenceCheckNs);
+  if (reply.code != KvCode::ok || calls_->stopping()) co_return;
+  const bool alive = reply.outcome == LeaseOutcome::done;
+  if (!alive) GREY_MARK("lease: a shard learns from the home that a lease has ended");
+  const LeaseVerb verb = alive ? LeaseVerb::extend : LeaseVerb::end;
+  co_await ask(group, verb, id, reply.remaining_ms, calls_->now_ns() + kReferenceCheckNs);
 }
 
 void LeaseCalls::end(uint32_t group, const LeaseId& id, const ShardMap& map) {

@@ -40,6 +40,9 @@ class LeaseCalls {
   explicit LeaseCalls(InternalCalls* calls) : calls_(calls) {}
 
   void call(uint32_t group, LeaseStep step, uint64_t deadline_ns, Done done);
+  // Likewise for jobs, at the cost of a frame.
+  Async<LeaseReply> ask(uint32_t group, LeaseVerb verb, LeaseId id, uint64_t amount,
+                        uint64_t deadline_ns);
 
   // For the leader of `group`, whose reference to the lease is due: asks the home, and then extends
   // or ends the reference. If either step fails, the reference becomes due again.
@@ -57,6 +60,7 @@ class LeaseCalls {
   using BatchKey = std::tuple<uint32_t, bool, uint64_t>;
 
   void send(const BatchKey& key, Batch batch);
+  Async<> follow_home(uint32_t group, LeaseId id, uint32_t home);
 
   InternalCalls* const calls_;
   std::map<BatchKey, Batch> batches_;

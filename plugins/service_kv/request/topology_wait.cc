@@ -25,17 +25,17 @@ InternalCall control_revision_read(uint64_t deadline_ns) {
 void TopologyWait::hurry() {
   hurry_until_ns_ = calls_->loop()->now_ns() + kHurryNs;
   if (calls_->stopping() || std::exchange(is_reading_, true)) return;
-  calls_->soon([this] { read_control_group(); });
+  calls_->spawn(read_control_group());
 }
 
-void TopologyWait::read_control_group() {
-  const uint64_t now_ns = calls_->loop()->now_ns();
-  is_reading_ = !calls_->stopping() && now_ns < hurry_until_ns_;
-  if (!is_reading_) return;
-
-  calls_->call(control_revision_read(now_ns + kHurryReadNs), [this](const Operation&) {
-    calls_->after(kHurryPauseNs, [this] { read_control_group(); });
-  });
+Async<> TopologyWait::read_control_group() {
+  co_await calls_->yield();
+  while (!calls_->stopping() && calls_->now_ns() < hurry_until_ns_) {
+    InternalCall read = control_revision_read(calls_->now_ns() + kHurryReadNs);
+    co_await calls_->ask_shard(std::move(read));
+    co_await calls_->sleep(kHurryPauseNs);
+  }
+  is_reading_ = false;
 }
 
 void TopologyWait::hold(Operation* operation) {

@@ -30,7 +30,7 @@ class TopologyWait {
   bool is_empty() const { return held_.empty(); }
 
  private:
-  void read_control_group();
+  Async<> read_control_group();
 
   InternalCalls* const calls_;
   uint64_t hurry_until_ns_ = 0;

@@ -29,42 +29,77 @@ TxnAnswer refusal_for(const Operation& answer) {
       .code = answer.code, .message = answer.message, .may_be_applied = answer.write().doubtful};
 }
 
-}  // namespace
-
-Coordinator::Coordinator(Router* router, const TxnPlan* plan, const TxnSettings& settings,
-                         Done done)
-    : router_(router),
-      plan_(plan),
-      settings_(settings),
-      done_(std::move(done)),
-      replies_(plan->parts().size()) {
-  const uint64_t now_ns = std::min(router->own_loop()->now_ns(), settings.deadline_ns);
-  last_attempt_ns_ =
-      settings.deadline_ns - std::min(kAttemptNs, (settings.deadline_ns - now_ns) / 4);
-}
-
 // Each attempt has a new id, because a shard must never see two prepares with the same one. It
 // keeps the first attempt's age, so that it eventually wins its conflicts.
-void Coordinator::start() {
-  assert(missing_ == 0 && participants_.empty() && "the last attempt has dropped its locks");
-  ++attempts_;
-  refusal_.reset();
-  reply_bytes_ = 0;
-  // This iteration has already parsed and encoded the transaction.
-  const bool yields = plan_->encoded().size() > kPrepareBytesPerIteration;
-  if (home() == 0) {
-    if (!yields) return commit();
-    return router_->calls()->after(1, [self = shared_from_this()] { self->commit(); });
-  }
-  id_ = router_->txn_shared()->next_id(router_->current_topology()->own_number);
-  if (age_ == 0) age_ = id_.birth;
-  missing_ = home();
+class CommitAttempt {
+ public:
+  CommitAttempt(TxnJob* job, TxnId id, uint64_t age) : job_(job), id_(id), age_(age) {}
+
+  Async<TxnAnswer> run();
+  // It has failed without writing, and another attempt may succeed.
+  bool may_retry() const { return may_retry_; }
+
+ private:
+  size_t home() const { return plan_->parts().size() - 1; }
+  TxnPart part_for(size_t index, CommandType type) const;
+  Buffer prepare_command(size_t index, uint64_t epoch) const;
+  Buffer commit_command() const;
+  Async<ShardReply> send(size_t part, Buffer command, bool idempotent);
+  bool take_reply(size_t part, const Operation& answer);
+  Async<> prepare(size_t part, Buffer command);
+  bool keep_reply(PartReply* reply);
+  Async<TxnAnswer> ask_verdict();
+  TxnAnswer decided();
+  void drop_locks();
+
+  TxnJob* const job_;
+  Router* const router_ = job_->router;
+  const TxnPlan* const plan_ = &*job_->plan;
+  const TxnId id_;
+  const uint64_t age_;
+  std::vector<Participant> participants_;  // that hold its locks, or may
+  uint64_t reply_bytes_ = 0;
+  std::optional<TxnAnswer> refusal_;  // a prepare has failed
+  bool may_retry_ = false;
+};
+
+Async<TxnAnswer> CommitAttempt::run() {
   const uint64_t epoch = router_->current_topology()->control->cluster.epoch;
-  if (yields) return prepare_later(0, epoch);
-  prepare_from(0, epoch);
+  // This iteration has already parsed and encoded the transaction.
+  if (plan_->encoded().size() > kPrepareBytesPerIteration) co_await router_->calls()->sleep(1);
+  std::vector<Async<>> prepares(home());
+  participants_.reserve(home());
+  uint64_t bytes = 0;
+  for (size_t index = 0; index < home(); ++index) {
+    if (bytes >= kPrepareBytesPerIteration) {
+      co_await router_->calls()->sleep(1);
+      bytes = 0;
+    }
+    Buffer command = prepare_command(index, epoch);
+    bytes += command.size();
+    prepares[index] = prepare(index, std::move(command));
+  }
+  for (Async<>& prepared : prepares) co_await prepared;
+  if (refusal_) {
+    drop_locks();
+    co_return *refusal_;
+  }
+
+  // With participants the commit is sent only once: if a second copy were refused, the locks would
+  // be dropped while the first could still commit.
+  Async<ShardReply> commit = send(home(), commit_command(), job_->settings.session && home() == 0);
+  const ShardReply answer = co_await commit;
+  if (take_reply(home(), *answer)) co_return decided();
+  if (answer->code == KvCode::ok || answer->code == KvCode::unknown_outcome) {
+    if (home() == 0) co_return TxnAnswer{KvCode::unknown_outcome, answer->message};
+    co_return co_await ask_verdict();
+  }
+  drop_locks();
+  may_retry_ = answer->code == kKeyLocked;
+  co_return refusal_for(*answer);
 }
 
-TxnPart Coordinator::part_for(size_t index, CommandType type) const {
+TxnPart CommitAttempt::part_for(size_t index, CommandType type) const {
   TxnPart part;
   part.type = type;
   part.program = plan_->parts()[index].program;
@@ -80,58 +115,64 @@ TxnPart Coordinator::part_for(size_t index, CommandType type) const {
   return part;
 }
 
-void Coordinator::send(uint32_t group, Buffer command, bool idempotent,
-                       std::function<void(const Operation&)> done) {
+Buffer CommitAttempt::prepare_command(size_t index, uint64_t epoch) const {
+  TxnPart part = part_for(index, CommandType::prepare);
+  part.epoch = epoch;
+  return encode_txn_part(part);
+}
+
+Buffer CommitAttempt::commit_command() const {
+  assert(participants_.size() == home() && "the decision names every shard with a lock");
+  TxnPart part = part_for(home(), CommandType::commit);
+  part.abort_on_error = job_->settings.abort_on_error || job_->settings.must_not_write;
+  part.others_fail.fill(job_->settings.must_not_write);
+  part.session = job_->settings.session;
+  part.participants = participants_;
+  for (size_t i = 0; i < home(); ++i) {
+    part.others_hold = part.others_hold && job_->replies[i].holds;
+    for (const Branch branch : {Branch::then, Branch::otherwise}) {
+      part.others_fail.at(index_of(branch)) |= plan_->fails(i, branch, job_->replies[i]);
+    }
+  }
+  if (job_->settings.recalls_results &&
+      router_->current_topology()->control->cluster.level >= kRecalledResultsLevel) {
+    for (const Branch branch : {Branch::then, Branch::otherwise}) {
+      part.recalled.at(index_of(branch)) = plan_->recalled(branch, job_->replies);
+    }
+  }
+  return encode_txn_part(part);
+}
+
+Async<ShardReply> CommitAttempt::send(size_t part, Buffer command, bool idempotent) {
   router_->resolver()->send_resolves();
-  router_->calls()->call(
-      {OperationKind::txn_step, group, std::move(command), settings_.deadline_ns, idempotent},
-      [self = shared_from_this(), done = std::move(done)](const Operation& answer) {
-        self->settings_.steps->add(answer.group, answer.timeline);
-        done(answer);
-      });
+  return router_->calls()->ask_shard({OperationKind::txn_step, plan_->parts()[part].group,
+                                      std::move(command), job_->settings.deadline_ns, idempotent});
 }
 
-void Coordinator::prepare_from(size_t first, uint64_t epoch) {
-  uint64_t bytes = 0;
-  for (size_t index = first; index < home(); ++index) {
-    if (bytes >= kPrepareBytesPerIteration) return prepare_later(index, epoch);
-    TxnPart part = part_for(index, CommandType::prepare);
-    part.epoch = epoch;
-    Buffer command = encode_txn_part(part);
-    bytes += command.size();
-    send(plan_->parts()[index].group, std::move(command), false,
-         [this, index](const Operation& answer) { prepared(index, answer); });
+bool CommitAttempt::take_reply(size_t part, const Operation& answer) {
+  job_->steps.add(answer.group, answer.timeline);
+  return job_->replies[part].take(answer);
+}
+
+Async<> CommitAttempt::prepare(size_t part, Buffer command) {
+  const ShardReply answer = co_await send(part, std::move(command), false);
+  const bool succeeded = take_reply(part, *answer);
+  const bool in_doubt = answer->code == KvCode::ok || answer->code == KvCode::unknown_outcome;
+  if (in_doubt) participants_.push_back({answer->group, job_->replies[part].revision});
+  if (!succeeded && (!refusal_ || may_retry_)) {
+    may_retry_ = in_doubt || answer->code == kKeyLocked;
+    refusal_ = in_doubt ? TxnAnswer{KvCode::read_only, kNoResponse} : refusal_for(*answer);
   }
-}
-
-void Coordinator::prepare_later(size_t first, uint64_t epoch) {
-  router_->calls()->after(
-      1, [self = shared_from_this(), first, epoch] { self->prepare_from(first, epoch); });
-}
-
-void Coordinator::prepared(size_t part, const Operation& answer) {
-  const bool succeeded = replies_[part].take(answer);
-  const bool in_doubt = answer.code == KvCode::ok || answer.code == KvCode::unknown_outcome;
-  if (in_doubt) participants_.push_back({answer.group, replies_[part].revision});
-  if (!succeeded && may_retry_) {
-    may_retry_ = in_doubt || answer.code == kKeyLocked;
-    refusal_ = in_doubt ? TxnAnswer{KvCode::read_only, kNoResponse} : refusal_for(answer);
-  }
-  if (succeeded && !keep_reply(&replies_[part])) {
-    replies_[part] = {};
+  if (succeeded && !keep_reply(&job_->replies[part])) {
+    job_->replies[part] = {};
     refusal_ = {KvCode::busy, kNoReplyMemory};
     may_retry_ = false;
   }
-  assert(missing_ != 0 && "each prepare has one response");
-  if (--missing_ != 0) return;
-  if (!refusal_) return commit();
-  drop_locks();
-  may_retry_ ? retry(*refusal_) : done_(*refusal_);
 }
 
 // It cannot wait for memory, because it holds locks. The client's next transaction will.
-bool Coordinator::keep_reply(PartReply* reply) {
-  ResultMemory* memory = settings_.memory;
+bool CommitAttempt::keep_reply(PartReply* reply) {
+  ResultMemory* memory = &job_->memory;
   if (!plan_->has_gets()) return true;
   if (reply_bytes_ + reply->bytes.size() > memory->max_bytes()) reply->drop_values();
   reply_bytes_ += reply->bytes.size();
@@ -140,53 +181,18 @@ bool Coordinator::keep_reply(PartReply* reply) {
   return false;
 }
 
-// With participants it is sent only once: if a second copy were refused, the locks would be
-// dropped while the first could still commit.
-void Coordinator::commit() {
-  assert(missing_ == 0 && !refusal_ && "every prepare has succeeded");
-  assert(participants_.size() == home() && "the decision names every shard with a lock");
-  TxnPart part = part_for(home(), CommandType::commit);
-  part.abort_on_error = settings_.abort_on_error || settings_.must_not_write;
-  part.others_fail.fill(settings_.must_not_write);
-  part.session = settings_.session;
-  part.participants = participants_;
-  for (size_t i = 0; i < home(); ++i) {
-    part.others_hold = part.others_hold && replies_[i].holds;
-    for (const Branch branch : {Branch::then, Branch::otherwise}) {
-      part.others_fail.at(index_of(branch)) |= plan_->fails(i, branch, replies_[i]);
-    }
-  }
-  if (settings_.recalls_results &&
-      router_->current_topology()->control->cluster.level >= kRecalledResultsLevel) {
-    for (const Branch branch : {Branch::then, Branch::otherwise}) {
-      part.recalled.at(index_of(branch)) = plan_->recalled(branch, replies_);
-    }
-  }
-  send(part.home, encode_txn_part(part), part.session && home() == 0,
-       [this](const Operation& answer) { commit_ended(answer); });
-}
-
-void Coordinator::commit_ended(const Operation& answer) {
-  if (replies_.back().take(answer)) return decided();
-  if (answer.code == KvCode::ok || answer.code == KvCode::unknown_outcome) {
-    return home() == 0 ? done_({KvCode::unknown_outcome, answer.message}) : ask_verdict();
-  }
-  drop_locks();
-  answer.code == kKeyLocked ? retry(refusal_for(answer)) : done_(refusal_for(answer));
-}
-
 // If the home does not respond either, the locks stay until their shards get the verdict.
-void Coordinator::ask_verdict() {
+Async<TxnAnswer> CommitAttempt::ask_verdict() {
   assert(!participants_.empty() && "the locks stay while the commit is in doubt");
   GREY_MARK("txn: a coordinator asks for the verdict");
-  send(plan_->parts().back().group, encode_txn_list({CommandType::verdict, false, {{id_}}}), true,
-       [this](const Operation& answer) {
-         replies_.back().take(answer) ? decided() : done_({KvCode::unknown_outcome});
-       });
+  Buffer command = encode_txn_list({CommandType::verdict, false, {{id_}}});
+  const ShardReply answer = co_await send(home(), std::move(command), true);
+  if (take_reply(home(), *answer)) co_return decided();
+  co_return TxnAnswer{KvCode::unknown_outcome};
 }
 
-void Coordinator::decided() {
-  const PartReply& reply = replies_.back();
+TxnAnswer CommitAttempt::decided() {
+  const PartReply& reply = job_->replies.back();
   if (reply.state != TxnState::committed || reply.repeated) {
     drop_locks();
   } else if (home() != 0) {
@@ -194,36 +200,52 @@ void Coordinator::decided() {
     router_->resolver()->complete({id_, branch_for(reply.holds)}, plan_->parts().back().group,
                                   participants_, false, nullptr);
   }
-  if (reply.state == TxnState::forgotten) return done_({KvCode::unknown_outcome});
+  if (reply.state == TxnState::forgotten) return {KvCode::unknown_outcome};
   if (reply.state == TxnState::dropped) {
     router_->txn_shared()->pass_floor(reply.revision);
-    return retry({KvCode::read_only, kNoResponse});
+    may_retry_ = true;
+    return {KvCode::read_only, kNoResponse};
   }
   TxnAnswer answer = reply.repeated ? TxnAnswer{.held = reply.holds, .repeated = true}
-                                    : plan_->merge(reply.holds, replies_);
-  if (reply.repeated && settings_.recalls_results) {
+                                    : plan_->merge(reply.holds, job_->replies);
+  if (reply.repeated && job_->settings.recalls_results) {
     answer.outcomes = reply.outcomes.at(index_of(branch_for(reply.holds)));
   }
   answer.aborted = reply.state == TxnState::aborted;
-  done_(answer);
+  return answer;
 }
 
-void Coordinator::drop_locks() {
+void CommitAttempt::drop_locks() {
   for (const Participant& participant : std::exchange(participants_, {})) {
     router_->resolver()->resolve(participant.group, {id_, Branch::none}, nullptr);
   }
 }
 
-// `otherwise` is the answer if there is no time for another attempt.
-void Coordinator::retry(const TxnAnswer& otherwise) {
-  InternalCalls* calls = router_->calls();
-  const uint64_t longest_ns = kFirstBackoffNs << std::min(attempts_ - 1, kBackoffDoublings);
-  const uint64_t pause_ns = router_->host()->random()->next() % longest_ns;
-  const uint64_t next_ns = calls->loop()->now_ns() + pause_ns;
-  if (calls->stopping() || next_ns >= last_attempt_ns_) return done_(otherwise);
-  router_->txn_shared()->conflicts->add(1);
-  ++settings_.steps->restarts;
-  calls->after(pause_ns, [self = shared_from_this()] { self->start(); });
+}  // namespace
+
+Async<TxnAnswer> coordinate_txn(TxnJob* job) {
+  Router* router = job->router;
+  InternalCalls* calls = router->calls();
+  const uint64_t deadline_ns = job->settings.deadline_ns;
+  const uint64_t left_ns = deadline_ns - std::min(calls->now_ns(), deadline_ns);
+  const uint64_t last_attempt_ns = deadline_ns - std::min(kAttemptNs, left_ns / 4);
+  job->replies = std::vector<PartReply>(job->plan->parts().size());
+  TxnId id;
+  uint64_t age = 0;
+  for (uint32_t retries = 0;; ++retries) {
+    if (job->replies.size() > 1) {
+      id = router->txn_shared()->next_id(router->current_topology()->own_number);
+      if (age == 0) age = id.birth;
+    }
+    CommitAttempt attempt(job, id, age);
+    TxnAnswer answer = co_await attempt.run();
+    if (!attempt.may_retry()) co_return std::move(answer);
+    const uint64_t longest_ns = kFirstBackoffNs << std::min(retries, kBackoffDoublings);
+    const uint64_t pause_ns = router->host()->random()->next() % longest_ns;
+    if (!co_await calls->retry_after(pause_ns, last_attempt_ns)) co_return std::move(answer);
+    router->txn_shared()->conflicts->add(1);
+    ++job->steps.restarts;
+  }
 }
 
 }  // namespace grey::kv

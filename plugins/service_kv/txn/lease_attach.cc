@@ -1,8 +1,8 @@
 #include "txn/lease_attach.h"
 
-#include <memory>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "layout/placement.h"
 #include "layout/slots.h"
@@ -10,69 +10,37 @@
 namespace grey::kv {
 namespace {
 
-class Attachment : public std::enable_shared_from_this<Attachment> {
- public:
-  Attachment(Router* router, OwnerCheck check, uint64_t deadline_ns, size_t count,
-             std::function<void(const Denial&)> done)
-      : router_(router),
-        check_(std::move(check)),
-        deadline_ns_(deadline_ns),
-        missing_(count),
-        done_(std::move(done)) {}
+Denial denial_of_step(const LeaseReply& reply) {
+  if (reply.is(LeaseOutcome::done)) return {};
+  if (reply.code == KvCode::ok) return {KvCode::condition_failed, kLeaseEndedMessage};
+  if (reply.code != KvCode::unknown_outcome) return {reply.code, reply.message};
+  return {KvCode::read_only, "the lease was not confirmed in time; nothing was written"};
+}
 
-  void look(const LeaseId& id, uint32_t group) {
-    const uint32_t home = home_of(id, router_->map());
-    call(home, {LeaseVerb::look, id}, [this, id, group](const LeaseReply& lease) {
-      if (const std::optional<Denial> denied = check_(lease.owner)) return end(*denied);
-      // A group that has the lease's slot is its home, or was before a split.
-      if (router_->map().slots(group).contains(lease_slot(id) % kSlots)) return end({});
-      call(group, {LeaseVerb::join, id, lease.remaining_ms},
-           [this, id, group](const LeaseReply& reference) {
-             reference.pending == 0 ? end({}) : note(id, group, reference.pending);
-           });
-    });
-  }
+Async<Denial> attach_lease(Router* router, LeaseId id, uint32_t group, const OwnerCheck& check,
+                           uint64_t deadline_ns) {
+  const auto ask = [&](uint32_t target, LeaseVerb verb, uint64_t amount) {
+    return router->lease_calls()->ask(target, verb, id, amount, deadline_ns);
+  };
+  const LeaseReply lease = co_await ask(home_of(id, router->map()), LeaseVerb::look, 0);
+  if (!lease.is(LeaseOutcome::done)) co_return denial_of_step(lease);
+  const std::optional<Denial> denied = check(lease.owner);
+  if (denied) co_return *denied;
+  // A group that has the lease's slot is its home, or was before a split.
+  if (router->map().slots(group).contains(lease_slot(id) % kSlots)) co_return Denial{};
 
- private:
-  void note(const LeaseId& id, uint32_t group, uint64_t pending) {
-    call(home_of(id, router_->map()), {LeaseVerb::note, id, group},
-         [this, id, group, pending](const auto&) {
-           call(group, {LeaseVerb::enable, id, pending}, [this](const auto&) { end({}); });
-         });
-  }
-
-  // Calls `next` if the step succeeds.
-  void call(uint32_t group, LeaseStep step, LeaseCalls::Done next) {
-    const auto replied = [self = shared_from_this(),
-                          next = std::move(next)](const LeaseReply& reply) {
-      if (reply.is(LeaseOutcome::done)) return next(reply);
-      if (reply.code == KvCode::ok) {
-        return self->end({KvCode::condition_failed, kLeaseEndedMessage});
-      }
-      if (reply.code != KvCode::unknown_outcome) return self->end({reply.code, reply.message});
-      self->end({KvCode::read_only, "the lease was not confirmed in time; nothing was written"});
-    };
-    router_->lease_calls()->call(group, std::move(step), deadline_ns_, replied);
-  }
-
-  void end(const Denial& result) {
-    const bool outranks = result.code != KvCode::ok && result_.code == KvCode::condition_failed;
-    if (result_.code == KvCode::ok || outranks) result_ = result;
-    if (--missing_ == 0) done_(result_);
-  }
-
-  Router* const router_;
-  const OwnerCheck check_;
-  const uint64_t deadline_ns_;
-  size_t missing_;
-  const std::function<void(const Denial&)> done_;
-  Denial result_{};
-};
+  const LeaseReply joined = co_await ask(group, LeaseVerb::join, lease.remaining_ms);
+  if (!joined.is(LeaseOutcome::done) || joined.pending == 0) co_return denial_of_step(joined);
+  const LeaseReply noted = co_await ask(home_of(id, router->map()), LeaseVerb::note, group);
+  if (!noted.is(LeaseOutcome::done)) co_return denial_of_step(noted);
+  const LeaseReply enabled = co_await ask(group, LeaseVerb::enable, joined.pending);
+  co_return denial_of_step(enabled);
+}
 
 }  // namespace
 
-bool attach_leases(Router* router, const TxnPlan& plan, const OwnerCheck& check,
-                   uint64_t deadline_ns, std::function<void(const Denial&)> done) {
+Async<Denial> attach_leases(Router* router, const TxnPlan& plan, const OwnerCheck& check,
+                            uint64_t deadline_ns) {
   std::set<std::pair<LeaseId, uint32_t>> needed;
   for (const TxnPlan::Part& part : plan.parts()) {
     for (const auto* branch : {&part.program.then, &part.program.otherwise}) {
@@ -81,11 +49,18 @@ bool attach_leases(Router* router, const TxnPlan& plan, const OwnerCheck& check,
       }
     }
   }
-  if (needed.empty()) return false;
-  const auto attachment =
-      std::make_shared<Attachment>(router, check, deadline_ns, needed.size(), std::move(done));
-  for (const auto& [id, group] : needed) attachment->look(id, group);
-  return true;
+  std::vector<Async<Denial>> attachments;
+  attachments.reserve(needed.size());
+  for (const auto& [id, group] : needed) {
+    attachments.push_back(attach_lease(router, id, group, check, deadline_ns));
+  }
+  Denial worst{};
+  for (Async<Denial>& attachment : attachments) {
+    Denial result = co_await attachment;
+    const bool outranks = result.code != KvCode::ok && worst.code == KvCode::condition_failed;
+    if (worst.code == KvCode::ok || outranks) worst = std::move(result);
+  }
+  co_return worst;
 }
 
 }  // namespace grey::kv

@@ -23,12 +23,11 @@ inline constexpr char kLeaseEndedMessage[] =
 // Returns why the client may not use a lease of this owner, if it may not.
 using OwnerCheck = std::function<std::optional<Denial>(std::string_view owner)>;
 
-// Calls `done` once, later, with `ok` or with the response to a transaction that wrote nothing.
+// Returns `ok`, or the response to a transaction that wrote nothing.
 // That is condition_failed only if a lease has ended and nothing else is wrong.
 // After kMoved, the transaction must be planned and attached again.
-// Returns false instead if the transaction has no lease.
-bool attach_leases(Router* router, const TxnPlan& plan, const OwnerCheck& check,
-                   uint64_t deadline_ns, std::function<void(const Denial&)> done);
+Async<Denial> attach_leases(Router* router, const TxnPlan& plan, const OwnerCheck& check,
+                            uint64_t deadline_ns);
 
 }  // namespace grey::kv
 

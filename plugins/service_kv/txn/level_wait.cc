@@ -36,4 +36,16 @@ Refusal wait_for_level(Router* router, uint32_t level, uint64_t deadline_ns, con
   return {};
 }
 
+Async<Refusal> wait_for_level(Router* router, uint32_t level, uint64_t deadline_ns,
+                              const char* too_low) {
+  while (router->current_topology()->control->cluster.level < level) {
+    Resumer paused;
+    const Refusal refusal =
+        wait_for_level(router, level, deadline_ns, too_low, [&paused] { paused.resume(); });
+    if (refusal.code != KvCode::ok) co_return refusal;
+    co_await paused;
+  }
+  co_return Refusal{};
+}
+
 }  // namespace grey::kv

@@ -14,8 +14,11 @@ uint32_t expected_level(const ControlState& control);
 // False if the cluster stays below level 3 until the operator finalizes it.
 bool expects_txn_level(const ControlState& control);
 
-// For a request that has found a lower level. Returns ok if `retry` will be called shortly, and
-// otherwise the response; `too_low` is the message for a cluster that is not activating the level.
+// Returns ok once the level is active, and otherwise the response, possibly without suspending.
+// `too_low` is the message for a cluster that is not activating the level.
+Async<Refusal> wait_for_level(Router* router, uint32_t level, uint64_t deadline_ns,
+                              const char* too_low);
+// One pause of that wait, for a caller that has found a lower level. After ok, `retry` is called.
 Refusal wait_for_level(Router* router, uint32_t level, uint64_t deadline_ns, const char* too_low,
                        std::function<void()> retry);
 

@@ -58,6 +58,132 @@ void count_load(const TxnPlan& plan, const TxnAnswer& answer, Router* router) {
   }
 }
 
+bool fits_older_levels(const TxnJob& job) {
+  return job.plan->parts().size() == 1 && !job.settings.abort_on_error && !job.settings.session &&
+         !job.plan->txn().needs_txn_level();
+}
+
+TxnAnswer plain_entry_answer(const Operation& entry) {
+  if (entry.code != KvCode::ok) return {entry.code, entry.message};
+  TxnResult result;
+  // A newer node may have done more than this one understands.
+  if (!decode_txn_result(entry.value.view(), &result)) return {KvCode::unknown_outcome};
+  return {.held = result.succeeded, .outcomes = std::move(result.outcomes)};
+}
+
+// What an answer borrows from, besides the job's replies.
+struct AnswerSources {
+  ShardReply entry;
+  Denial attached{};
+};
+
+// Chooses how to run the current plan. Always suspends.
+Async<TxnAnswer> run_txn_plan(TxnJob* job, const OwnerCheck& check, bool in_doubt,
+                              AnswerSources* sources) {
+  Router* router = job->router;
+  const TxnPlan& plan = *job->plan;
+  TxnSettings& settings = job->settings;
+  const bool enabled = router->current_topology()->control->cluster.level >= kTxnLevel;
+  const bool only_reads = plan.txn().only_reads();
+  if (!(enabled && only_reads) && fits_older_levels(*job)) {
+    InternalCall call{OperationKind::txn, plan.parts().front().group, plan.encoded(),
+                      settings.deadline_ns};
+    sources->entry = co_await router->calls()->ask_shard(std::move(call));
+    job->steps.add(sources->entry->group, sources->entry->timeline);
+    co_return plain_entry_answer(*sources->entry);
+  }
+  const bool may_coordinate = settings.may_lock || plan.parts().size() == 1;
+  // A shard has split since the caller put these writes together.
+  if (!may_coordinate && !in_doubt && !only_reads) {
+    co_await router->calls()->yield();
+    co_return TxnAnswer{.held = false};
+  }
+  if (!enabled) {
+    const Refusal refusal =
+        co_await wait_for_level(router, kTxnLevel, settings.deadline_ns, kLevelIsTooLow);
+    if (refusal.code != KvCode::ok) {
+      co_await router->calls()->yield();
+      co_return TxnAnswer{refusal.code, refusal.message};
+    }
+  }
+
+  if (only_reads) {
+    // Under heavy writes it falls back to shared locks, which make the writers wait. It also needs
+    // log entries to make a shard track erases.
+    std::optional<TxnAnswer> read = co_await read_atomically(job);
+    if (read) co_return std::move(*read);
+    if (!may_coordinate) co_return TxnAnswer{.held = false};
+  } else if (check) {
+    Denial& attached = sources->attached;
+    attached = co_await attach_leases(router, plan, check, settings.deadline_ns);
+    // An earlier attempt may have been applied while the lease existed, which only the home knows.
+    settings.must_not_write = attached.code == KvCode::condition_failed && settings.session;
+    if (attached.code != KvCode::ok && !settings.must_not_write) {
+      co_return TxnAnswer{attached.code, attached.message.c_str()};
+    }
+  }
+  TxnAnswer answer = co_await coordinate_txn(job);
+  if (settings.must_not_write && answer.aborted) {
+    co_return TxnAnswer{KvCode::condition_failed, kLeaseEndedMessage};
+  }
+  if (only_reads && answer.code == KvCode::unknown_outcome) co_return TxnAnswer{KvCode::no_quorum};
+  co_return std::move(answer);
+}
+
+void plan_again(TxnJob* job) {
+  GREY_MARK("split: a transaction is planned again");
+  const TxnPlan old = std::move(*job->plan);
+  job->plan.emplace(old.txn(), job->router->map());
+  ++job->steps.restarts;
+  job->settings.must_not_write = false;
+}
+
+void end_txn_job(TxnJob* job, TxnAnswer answer, KvTransactionDone* done) {
+  Router* router = job->router;
+  if (job->plan->has_gets() && answer.code == KvCode::ok) {
+    uint64_t bytes = 0;
+    for (const TxnOutcome& outcome : answer.outcomes) bytes += outcome.value.size;
+    job->memory.note(bytes);
+    if (!job->memory.keep_written(bytes)) withhold_values(&answer.outcomes, KvCode::busy);
+  }
+  count_load(*job->plan, answer, router);
+  router->slow_log()->request_ended("txn", answer.code, job->steps, router->exact_now_ns());
+  deliver_txn_answer(answer, done);
+  router->ended(job->plan->encoded().size());
+}
+
+// It copies `txn` and `settings` before it suspends.
+Async<> run_txn_job(Router* router, const Txn& txn, const TxnSettings& settings, OwnerCheck check,
+                    MemoryAccount* account, KvTransactionDone* done) {
+  TxnJob job(router, txn, settings);
+  router->begun(job.plan->encoded().size());
+  job.memory.open(router->results(), account);
+  // A write cannot be repeated with more memory, so it waits for what the client needed last time.
+  if (job.plan->has_gets() && !job.plan->txn().only_reads()) {
+    const uint64_t bytes = std::min(job.memory.expected_bytes(), job.memory.max_bytes());
+    if (!job.memory.keep(bytes)) {
+      Awaited<bool> reserved;
+      job.memory.reserve(bytes, &job.settings.deadline_ns, reserved.callback());
+      const bool granted = co_await reserved;
+      if (!granted) co_return end_txn_job(&job, {KvCode::busy, kNoResultMemory}, done);
+    }
+  }
+
+  AnswerSources sources;
+  bool in_doubt = false;  // an attempt may have been applied before its shard split
+  TxnAnswer answer = co_await run_txn_plan(&job, check, in_doubt, &sources);
+  while (answer.code == kMoved) {
+    in_doubt = in_doubt || answer.may_be_applied;
+    co_await router->calls()->yield();
+    plan_again(&job);
+    answer = co_await run_txn_plan(&job, check, in_doubt, &sources);
+  }
+  const bool is_final = answer.code == KvCode::ok || answer.code == KvCode::bad_request ||
+                        (job.settings.must_not_write && answer.code == KvCode::condition_failed);
+  if (in_doubt && !is_final) answer = {KvCode::unknown_outcome};
+  end_txn_job(&job, std::move(answer), done);
+}
+
 }  // namespace
 
 void deliver_txn_answer(const TxnAnswer& answer, KvTransactionDone* done) {
@@ -79,9 +205,9 @@ void deliver_txn_answer(const TxnAnswer& answer, KvTransactionDone* done) {
   done->done(&response);
 }
 
-void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& request,
-                   const KvTxnOptions& options, OwnerCheck check, MemoryAccount* account,
-                   bool over_quota, KvTransactionDone* done) {
+void start_txn(RouterShared* shared, Router* router, const KvTxnRequest& request,
+               const KvTxnOptions& options, OwnerCheck check, MemoryAccount* account,
+               bool over_quota, KvTransactionDone* done) {
   Refusal refusal{router->refusal()};
   std::optional<TxnDraft> draft;
   if (refusal.code == KvCode::ok) refusal = draft.emplace(shared, *router).take(request);
@@ -96,10 +222,8 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
       deliver_txn_answer({refusal.code, refusal.message}, done);
     });
   }
-  auto* job = new TxnJob(router, over_quota ? session_probe(draft->txn()) : draft->txn(), done);
-  if (!over_quota) job->owner_check_ = std::move(check);
-  job->may_lock_ = draft->may_lock();
-  TxnSettings& settings = job->settings_;
+  TxnSettings settings;
+  settings.may_lock = draft->may_lock();
   settings.deadline_ns = request.deadline_ns != 0
                              ? request.deadline_ns
                              : router->own_loop()->now_ns() + kDefaultTimeoutNs;
@@ -109,126 +233,10 @@ void TxnJob::start(RouterShared* shared, Router* router, const KvTxnRequest& req
     if (settings.session) settings.session->over_quota = over_quota;
     settings.recalls_results = settings.session && (options.flags & kKvRecallResults) != 0;
   }
-  job->memory_.open(router->results(), account);
-  job->run_with_memory();
-}
-
-// A write cannot be repeated with more memory, so it waits for what the client needed last time.
-void TxnJob::run_with_memory() {
-  if (!plan_->has_gets() || plan_->txn().only_reads()) return run();
-  const uint64_t bytes = std::min(memory_.expected_bytes(), memory_.max_bytes());
-  if (memory_.keep(bytes)) return run();
-  memory_.reserve(bytes, &settings_.deadline_ns, [this](bool granted) {
-    granted ? run() : respond({KvCode::busy, kNoResultMemory});
-  });
-}
-
-TxnJob::TxnJob(Router* router, const Txn& txn, KvTransactionDone* done)
-    : router_(router), done_(done), plan_(std::make_unique<TxnPlan>(txn, router->map())) {
-  router_->begun(plan_->encoded().size());
-  settings_.steps = &steps_;
-  settings_.memory = &memory_;
-}
-
-TxnJob::~TxnJob() {
-  router_->ended(plan_->encoded().size());
-}
-
-void TxnJob::run() {
-  const ControlState& control = *router_->current_topology()->control;
-  const bool enabled = control.cluster.level >= kTxnLevel;
-  if (enabled && plan_->txn().only_reads()) return run_without_log();
-  if (fits_older_levels()) return run_as_plain_entry();
-  // A shard has split since the caller put these writes together.
-  if (!may_lock_ && !in_doubt_ && plan_->parts().size() != 1 && !plan_->txn().only_reads()) {
-    return router_->calls()->soon([this] { respond({.held = false}); });
-  }
-  if (enabled && attaches_leases()) return;
-  if (enabled) return coordinate();
-  const Refusal refusal =
-      wait_for_level(router_, kTxnLevel, settings_.deadline_ns, kLevelIsTooLow, [this] { run(); });
-  if (refusal.code == KvCode::ok) return;
-  router_->calls()->soon([this, refusal] { respond({refusal.code, refusal.message}); });
-}
-
-bool TxnJob::attaches_leases() {
-  const auto attached = [this](const Denial& result) {
-    if (result.code == KvCode::ok) return coordinate();
-    // An earlier attempt may have been applied while the lease existed, which only the home knows.
-    settings_.must_not_write = result.code == KvCode::condition_failed && settings_.session;
-    settings_.must_not_write ? coordinate() : respond({result.code, result.message.c_str()});
-  };
-  return owner_check_ &&
-         attach_leases(router_, *plan_, owner_check_, settings_.deadline_ns, attached);
-}
-
-bool TxnJob::fits_older_levels() const {
-  return plan_->parts().size() == 1 && !settings_.abort_on_error && !settings_.session &&
-         !plan_->txn().needs_txn_level();
-}
-
-void TxnJob::run_as_plain_entry() {
-  const auto applied = [this](const Operation& answer) {
-    steps_.add(answer.group, answer.timeline);
-    if (answer.code != KvCode::ok) return respond({answer.code, answer.message});
-    TxnResult result;
-    // A newer node may have done more than this one understands.
-    if (!decode_txn_result(answer.value.view(), &result)) return respond({KvCode::unknown_outcome});
-    respond({.held = result.succeeded, .outcomes = std::move(result.outcomes)});
-  };
-  router_->calls()->call(
-      {OperationKind::txn, plan_->parts().front().group, plan_->encoded(), settings_.deadline_ns},
-      applied);
-}
-
-// Under heavy writes it falls back to shared locks, which make the writers wait. It also needs
-// log entries to make a shard track erases.
-void TxnJob::run_without_log() {
-  const auto read = [this](std::optional<TxnAnswer> answer) {
-    if (answer) return respond(std::move(*answer));
-    may_lock_ || plan_->parts().size() == 1 ? coordinate() : respond({.held = false});
-  };
-  std::make_shared<AtomicRead>(router_, plan_.get(), &settings_, read)->start();
-}
-
-void TxnJob::coordinate() {
-  const auto ended = [this](const TxnAnswer& answer) {
-    if (settings_.must_not_write && answer.aborted)
-      return respond({KvCode::condition_failed, kLeaseEndedMessage});
-    const bool read_in_doubt = answer.code == KvCode::unknown_outcome && plan_->txn().only_reads();
-    respond(read_in_doubt ? TxnAnswer{KvCode::no_quorum} : answer);
-  };
-  std::make_shared<Coordinator>(router_, plan_.get(), settings_, ended)->start();
-}
-
-void TxnJob::plan_again() {
-  GREY_MARK("split: a transaction is planned again");
-
-  plan_ = std::make_unique<TxnPlan>(plan_->txn(), router_->map());
-  ++steps_.restarts;
-  settings_.must_not_write = false;
-
-  run();
-}
-
-void TxnJob::respond(TxnAnswer answer) {
-  if (answer.code == kMoved) {
-    in_doubt_ = in_doubt_ || answer.may_be_applied;
-    return router_->calls()->soon([this] { plan_again(); });
-  }
-  const bool is_final = answer.code == KvCode::ok || answer.code == KvCode::bad_request ||
-                        (settings_.must_not_write && answer.code == KvCode::condition_failed);
-  if (in_doubt_ && !is_final) answer = {KvCode::unknown_outcome};
-  if (plan_->has_gets() && answer.code == KvCode::ok) {
-    uint64_t bytes = 0;
-    for (const TxnOutcome& outcome : answer.outcomes) bytes += outcome.value.size;
-    memory_.note(bytes);
-    if (!memory_.keep_written(bytes)) withhold_values(&answer.outcomes, KvCode::busy);
-  }
-  count_load(*plan_, answer, router_);
-  router_->slow_log()->request_ended("txn", answer.code, steps_, router_->exact_now_ns());
-  deliver_txn_answer(answer, done_);
-  delete this;
+  router->calls()->spawn(
+      over_quota
+          ? run_txn_job(router, session_probe(draft->txn()), settings, nullptr, account, done)
+          : run_txn_job(router, draft->txn(), settings, std::move(check), account, done));
 }
 
 }  // namespace grey::kv
