@@ -248,18 +248,18 @@ TEST_F(BackupTest, MessagesAreReadAsTheyWereWritten) {
   const std::string reply = encode_view_page_reply(8, {ViewPageStatus::ok, true, "last", "part"});
   uint64_t id = 0;
   ViewPage page;
-  ASSERT_TRUE(decode_view_page_reply(view_of(reply), &id, &page));
+  ASSERT_TRUE(decode_view_page_reply(view_of(reply), &page));
   EXPECT_EQ(page.last + page.part, "lastpart");
   for (const std::string& message : {request, reply, encode_view_lease({1}, 5)}) {
     for (size_t size = 2; size < message.size(); ++size) {
       const ByteView cut = view_of(std::string_view(message).substr(0, size));
       FenceId fence;
       EXPECT_FALSE(decode_view_page_request(cut, &read) ||
-                   decode_view_page_reply(cut, &id, &page) || decode_view_lease(cut, &fence, &id));
+                   decode_view_page_reply(cut, &page) || decode_view_lease(cut, &fence, &id));
     }
   }
   const std::string endless = encode_view_page_reply(8, {ViewPageStatus::ok, true, "", "part"});
-  EXPECT_FALSE(decode_view_page_reply(view_of(endless), &id, &page));
+  EXPECT_FALSE(decode_view_page_reply(view_of(endless), &page));
 }
 
 struct VerifyTest : BackupTest {

@@ -76,9 +76,9 @@ void decode_messages(ByteView input) {
   (void)decode_view_digest_request(input, &inspection_request);
   uint64_t id = 0;
   ViewPage page;
-  if (decode_view_page_reply(input, &id, &page)) touch(view_of(page.part));
+  if (decode_view_page_reply(input, &page)) touch(view_of(page.part));
   Inspection inspection;
-  (void)decode_view_digest_reply(input, &id, &inspection);
+  (void)decode_view_digest_reply(input, &inspection);
   FenceId fence;
   (void)decode_view_lease(input, &fence, &id);
   (void)decode_stale_request(input, &fence);

@@ -79,12 +79,12 @@ void authorize_operation(ClientContext* client, const AdminOperation& operation,
     return responder(client->loop, done)(denial_document(authorizer.denial()));
   }
   if (!operation.repository) return run_operation(client, operation, request, done);
-  authorize_repository_use(
+  client->router()->calls()->spawn(authorize_repository_use(
       client, operation.repository(request), client->deadline_of(request.deadline_ns),
       [client, &operation, request, done](const std::optional<Denial>& denial) {
         if (!denial) return run_operation(client, operation, request, done);
         responder(client->loop, done)(denial_document(*denial));
-      });
+      }));
 }
 
 // Deletes itself after its response.
@@ -169,11 +169,11 @@ class GuardedBackup final : public Implements<KvBackup> {
       if (!authorizer.rules_suffice(stale, unavailable) || !allowed()) {
         return refuse(client->denial());
       }
-      authorize_repository_use(client, {chain_name(request), !request.is(KvChainVerb::close)},
-                               client->deadline_of(0),
-                               [self = shared_from_this()](std::optional<Denial> denial) {
-                                 denial ? self->refuse(std::move(*denial)) : self->open();
-                               });
+      client->router()->calls()->spawn(authorize_repository_use(
+          client, {chain_name(request), !request.is(KvChainVerb::close)}, client->deadline_of(0),
+          [self = shared_from_this()](std::optional<Denial> denial) {
+            denial ? self->refuse(std::move(*denial)) : self->open();
+          }));
     }
     void open() {
       if (!sink) return;

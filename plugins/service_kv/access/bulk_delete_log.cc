@@ -47,9 +47,8 @@ std::string bulk_outcome_text(const KvBulkDelete& report, bool counts_keys) {
 
 }  // namespace
 
-BulkDeleteLog::BulkDeleteLog(AccessShared* access)
-    : access_(access), timer_(Ref<Timer>::adopt(access->host->loop(0)->make_timer(this))) {
-  schedule_summaries();
+BulkDeleteLog::BulkDeleteLog(Scope* scope, AccessShared* access) : access_(access) {
+  scope->every(kBulkPeriodSeconds * 1'000'000'000, [this] { write_summaries(); });
 }
 
 void BulkDeleteLog::record(const KvBulkDelete& report, std::string_view address, bool counts_keys) {
@@ -87,15 +86,6 @@ bool BulkDeleteLog::merge(const KvBulkDelete& report, std::string_view address,
   return true;
 }
 
-void BulkDeleteLog::run() noexcept {
-  write_summaries();
-  schedule_summaries();
-}
-
-void BulkDeleteLog::schedule_summaries() {
-  timer_->arm(access_->host->loop(0)->now_ns() + kBulkPeriodSeconds * 1'000'000'000);
-}
-
 void BulkDeleteLog::write_summaries() {
   std::map<std::string, Summary> due;
   {
@@ -113,7 +103,6 @@ void BulkDeleteLog::write_summaries() {
 }
 
 void BulkDeleteLog::stop() {
-  timer_ = {};
   {
     const std::lock_guard lock(mutex_);
     stopped_ = true;

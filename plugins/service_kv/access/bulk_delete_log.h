@@ -13,13 +13,14 @@
 #include "access/authorizer.h"
 #include "access/rate_limiter.h"
 #include "grey/common/kv_audit.h"
+#include "runtime/scope.h"
 
 namespace grey::kv {
 
-class BulkDeleteLog final : private Task {
+class BulkDeleteLog {
  public:
-  // On loop 0. `access` outlives it.
-  explicit BulkDeleteLog(AccessShared* access);
+  // On loop 0. `access` outlives it, and `scope` stops before it is destroyed.
+  BulkDeleteLog(Scope* scope, AccessShared* access);
 
   // Any loop. Without `counts_keys`, it has destroyed something else, such as history.
   void record(const KvBulkDelete& report, std::string_view address, bool counts_keys = true);
@@ -41,13 +42,10 @@ class BulkDeleteLog final : private Task {
   bool admits(const KvBulkDelete& report);
   // False after stop().
   bool merge(const KvBulkDelete& report, std::string_view address, std::string_view object);
-  void run() noexcept override;
-  void schedule_summaries();
   void write_summaries();
 
   AccessShared* const access_;
   RateBuckets allowances_;
-  Ref<Timer> timer_;
 
   std::mutex mutex_;
   std::map<std::string, Summary> summaries_;  // by identity

@@ -146,7 +146,7 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   Host* host = parts.shared->host;
   parts_ = parts;
   access_ = std::make_unique<AccessShared>(host);
-  bulk_deletes_ = std::make_unique<BulkDeleteLog>(access_.get());
+  bulk_deletes_ = std::make_unique<BulkDeleteLog>(parts.shared->routers[0]->calls(), access_.get());
   watch_shared_ = std::make_unique<WatchShared>(host, parts.shared->consensus);
   metrics_ = std::make_unique<RequestMetrics>(host);
   budgets_ = std::make_unique<ConnectionBudgets>(plugin_, parts.shared->memory.get());
@@ -157,7 +157,7 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
                                                [this] { return access_->active.version(); }));
     keyspace_feeds_.push_back(
         std::make_unique<KeyspaceFeeds>(parts.shared->routers[i].get(), watch_shared_.get()));
-    waits_.push_back(std::make_unique<RuleWait>(host->loop(i), &access_->active,
+    waits_.push_back(std::make_unique<RuleWait>(parts.shared->routers[i]->calls(), &access_->active,
                                                 [host, hurry] { post(host->loop(0), hurry); }));
     watch_keys_.emplace_back(parts.shared->memory->of_loop(i));
     Presented nothing;

@@ -138,10 +138,10 @@ class KeyspaceRequest final : private CallWindow::Call {
       case KvVersionedVerb::erase:
         return erase_keyspace_range(router, call_, done);
       case KvVersionedVerb::grant:
-        return grant_keyspace_lease(router, client_->service->shared->lease_limit(client_->loop),
-                                    call_, done);
+        return router->calls()->spawn(grant_keyspace_lease(
+            router, client_->service->shared->lease_limit(client_->loop), call_, done));
       case KvVersionedVerb::inspect_lease:
-        return inspect_keyspace_lease(router, call_, done);
+        return router->calls()->spawn(inspect_keyspace_lease(router, call_, done));
       default:
         return call_keyspace(router, call_, done);
     }

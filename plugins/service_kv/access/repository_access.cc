@@ -1,8 +1,9 @@
 #include "access/repository_access.h"
 
-#include <memory>
 #include <string>
 #include <utility>
+
+#include "runtime/loops.h"
 
 namespace grey::kv {
 namespace {
@@ -17,14 +18,21 @@ std::optional<Denial> decide_repository_use(ClientContext* client, const std::st
   return client->denial();
 }
 
+// On loop 0.
+Async<> find_repository_owner(const ServiceParts* service, const BackupRegistry::OwnerQuery& query,
+                              uint64_t deadline_ns, std::optional<std::string>* owner) {
+  if (*service->stopping) co_return;
+  *owner = co_await (*service->backup_registry)->find_owner(query, deadline_ns);
+}
+
 }  // namespace
 
-void authorize_repository_use(ClientContext* client, RepositoryUse use, uint64_t deadline_ns,
-                              std::function<void(std::optional<Denial>)> done) {
+Async<> authorize_repository_use(ClientContext* client, RepositoryUse use, uint64_t deadline_ns,
+                                 std::function<void(std::optional<Denial>)> done) {
   const Router* router = client->router();
   if (use.name.empty() || !router->serving() ||
       router->current_topology()->control->cluster.level < kBackupOwnerLevel) {
-    return done(std::nullopt);
+    co_return done(std::nullopt);
   }
   Host* host = client->access->host;
   const Principal& principal = client->authorizer.principal();
@@ -38,29 +46,20 @@ void authorize_repository_use(ClientContext* client, RepositoryUse use, uint64_t
           const std::string& identity) { return policy->has_identity(identity, now_ms); }};
   const std::string known = query.owner_in(*router->current_topology()->control);
   if (!known.empty() || (may_use_any && !claims)) {
-    return done(decide_repository_use(client, use.name, known));
+    co_return done(decide_repository_use(client, use.name, known));
   }
   // This node may not have loaded a new owner yet.
   if (may_use_any) deadline_ns = std::min(deadline_ns, client->loop->now_ns() + kOptionalClaimNs);
-  auto decide = [client, alive = Ref<Object>::share(client->owner), name = std::move(use.name),
-                 may_use_any, done = std::move(done)](const std::optional<std::string>& owner) {
-    if (owner || may_use_any) return done(decide_repository_use(client, name, owner.value_or("")));
-    done(Denial{KvCode::no_quorum,
-                "the control group has not confirmed who owns the backup repository; nothing was "
-                "changed. Retry later"});
-  };
-  // The client may be released only on its loop, so the other loop gets a plain pointer.
-  auto* pending = new decltype(decide)(std::move(decide));
-  const auto found = [pending, loop = client->loop](std::optional<std::string> owner) {
-    post(loop, [pending, owner = std::move(owner)] {
-      const std::unique_ptr<decltype(decide)> owned(pending);
-      (*owned)(owner);
-    });
-  };
-  post(host->loop(0), [service = client->service, query = std::move(query), deadline_ns, found] {
-    if (*service->stopping) return found(std::nullopt);
-    (*service->backup_registry)->find_owner(query, deadline_ns, found);
-  });
+  const Ref<Object> alive = Ref<Object>::share(client->owner);
+  const ServiceParts* service = client->service;
+  std::optional<std::string> owner;
+  const auto find = [&] { return find_repository_owner(service, query, deadline_ns, &owner); };
+  co_await in_scope(client->loop, service->shared->routers[0]->calls(), find);
+  if (owner || may_use_any)
+    co_return done(decide_repository_use(client, use.name, owner.value_or("")));
+  done(Denial{KvCode::no_quorum,
+              "the control group has not confirmed who owns the backup repository; nothing was "
+              "changed. Retry later"});
 }
 
 }  // namespace grey::kv

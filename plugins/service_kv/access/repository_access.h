@@ -13,9 +13,9 @@
 namespace grey::kv {
 
 // For a client that has the request's other permissions. Calls `done` once on its loop, possibly
-// before it returns, and retains the client until then.
-void authorize_repository_use(ClientContext* client, RepositoryUse use, uint64_t deadline_ns,
-                              std::function<void(std::optional<Denial>)> done);
+// without suspending, and retains the client until then.
+Async<> authorize_repository_use(ClientContext* client, RepositoryUse use, uint64_t deadline_ns,
+                                 std::function<void(std::optional<Denial>)> done);
 
 }  // namespace grey::kv
 

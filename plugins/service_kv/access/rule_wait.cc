@@ -11,8 +11,7 @@ void RuleWait::hold(uint64_t deadline_ns, std::function<void()> resume) {
   if (stopped_) return resume();
   held_.push_back({deadline_ns, std::move(resume)});
   if (held_.size() > 1) return;
-  if (!timer_) timer_ = Ref<Timer>::adopt(loop_->make_timer(this));
-  timer_->arm(loop_->now_ns() + kHeldCheckNs);
+  next_check_.set(kHeldCheckNs);
   hurry_();
 }
 
@@ -20,9 +19,9 @@ void RuleWait::attempt_ended() {
   if (active_->loaded) resume_until(UINT64_MAX);
 }
 
-void RuleWait::run() noexcept {
-  resume_until(loop_->now_ns() + kHeldCheckNs);
-  if (!held_.empty()) timer_->arm(loop_->now_ns() + kHeldCheckNs);
+void RuleWait::resume_due() {
+  resume_until(scope_->now_ns() + kHeldCheckNs);
+  if (!held_.empty()) next_check_.set(kHeldCheckNs);
 }
 
 void RuleWait::resume_until(uint64_t deadline_ns) {
@@ -37,7 +36,7 @@ void RuleWait::resume_until(uint64_t deadline_ns) {
 
 void RuleWait::stop() {
   stopped_ = true;
-  timer_ = {};
+  next_check_.cancel();
   resume_until(UINT64_MAX);
 }
 

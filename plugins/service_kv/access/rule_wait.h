@@ -8,17 +8,16 @@
 #include <utility>
 
 #include "access/active_policy.h"
-#include "grey/glue/plugin.h"
-#include "grey/glue/ref.h"
+#include "runtime/alarm.h"
 
 namespace grey::kv {
 
 // One per loop, used on that loop.
-class RuleWait final : private Task {
+class RuleWait {
  public:
   // `hurry` asks for an attempt to confirm the rules.
-  RuleWait(Loop* loop, const ActivePolicy* active, std::function<void()> hurry)
-      : loop_(loop), active_(active), hurry_(std::move(hurry)) {}
+  RuleWait(Scope* scope, const ActivePolicy* active, std::function<void()> hurry)
+      : scope_(scope), active_(active), hurry_(std::move(hurry)) {}
 
   // While a request is resumed: whether no earlier one is still held.
   bool empty() const { return held_.empty(); }
@@ -36,13 +35,13 @@ class RuleWait final : private Task {
   };
 
   void resume_until(uint64_t deadline_ns);
-  void run() noexcept override;
+  void resume_due();
 
-  Loop* const loop_;
+  Scope* const scope_;
   const ActivePolicy* const active_;
   const std::function<void()> hurry_;
   std::deque<Held> held_;
-  Ref<Timer> timer_;
+  Alarm next_check_{scope_, [this] { resume_due(); }};
   bool stopped_ = false;
 };
 

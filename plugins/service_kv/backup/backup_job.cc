@@ -301,8 +301,7 @@ Async<> BackupJob::read_page(Pass pass, uint32_t shard) {
                                 txns_.committed_in(each.group), form(), each.slots});
   ViewPage page;
   const auto accept = [&page](uint32_t, ByteView reply) {
-    uint64_t id = 0;
-    return decode_view_page_reply(reply, &id, &page);
+    return decode_view_page_reply(reply, &page);
   };
   each.asked = true;
   ++asked_;

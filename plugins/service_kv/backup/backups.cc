@@ -58,7 +58,7 @@ Backups::Backups(RouterShared* shared, LastBackup* last_backup)
       shared_(shared),
       last_backup_(last_backup),
       host_(shared->host),
-      views_(host_, shared->consensus),
+      views_(shared),
       stale_views_(&scope_, shared, &views_),
       journal_guard_(&scope_, shared) {
   const auto make = [this](MetricKind kind, const char* name, const char* help,

@@ -5,6 +5,7 @@
 #include "backup/view_message.h"
 #include "grey/glue/plugin.h"
 #include "grey/peers.h"
+#include "request/router.h"
 #include "runtime/peer_rpc.h"
 
 namespace grey::kv {
@@ -16,10 +17,11 @@ constexpr size_t kMostViews = 8;
 
 }  // namespace
 
-FrozenViews::FrozenViews(Host* host, Consensus* consensus) : host_(host), consensus_(consensus) {
-  for (uint32_t i = 0; i < host->loop_count(); ++i) {
-    loops_.push_back(host->loop(i));
-    shelves_.push_back(std::make_shared<Shelf>(host->loop(i)));
+FrozenViews::FrozenViews(RouterShared* shared)
+    : host_(shared->host), consensus_(shared->consensus) {
+  for (const auto& router : shared->routers) {
+    loops_.push_back(router->own_loop());
+    shelves_.push_back(std::make_shared<Shelf>(router->calls()));
   }
 }
 
@@ -76,10 +78,9 @@ void FrozenViews::Shelf::add(Kept kept) {
     }
     kept_.erase(least);
   }
-  kept.until_ns = loop_->now_ns() + kLeaseNs;
+  kept.until_ns = scope_->now_ns() + kLeaseNs;
   kept_.push_back(std::move(kept));
-  if (!timer_) timer_ = Ref<Timer>::adopt(loop_->make_timer(this));
-  if (kept_.size() == 1) timer_->arm(loop_->now_ns() + kCheckNs);
+  if (kept_.size() == 1) next_check_.set(kCheckNs);
 }
 
 bool FrozenViews::Shelf::has_any(uint32_t group) const {
@@ -101,19 +102,19 @@ void FrozenViews::Shelf::lease(const FenceId& id, uint64_t duration_ns) {
     return;
   }
   for (Kept& kept : kept_) {
-    if (kept.id == id) kept.until_ns = loop_->now_ns() + duration_ns;
+    if (kept.id == id) kept.until_ns = scope_->now_ns() + duration_ns;
   }
 }
 
-void FrozenViews::Shelf::run() noexcept {
-  const uint64_t now_ns = loop_->now_ns();
+void FrozenViews::Shelf::drop_expired() {
+  const uint64_t now_ns = scope_->now_ns();
   std::erase_if(kept_, [&](const Kept& kept) { return kept.until_ns <= now_ns; });
-  if (!kept_.empty()) timer_->arm(now_ns + kCheckNs);
+  if (!kept_.empty()) next_check_.set(kCheckNs);
 }
 
 void FrozenViews::Shelf::stop() {
   stopped_ = true;
-  timer_ = {};
+  next_check_.cancel();
   kept_.clear();
 }
 

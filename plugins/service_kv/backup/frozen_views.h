@@ -9,9 +9,12 @@
 #include "grey/consensus.h"
 #include "grey/host.h"
 #include "layout/topology.h"
+#include "runtime/alarm.h"
 #include "shard/fence.h"
 
 namespace grey::kv {
+
+struct RouterShared;
 
 class FrozenViews final : public FenceObserver {
  public:
@@ -19,7 +22,7 @@ class FrozenViews final : public FenceObserver {
   // was deleted since.
   static constexpr uint64_t kLeaseNs = 60'000'000'000;
 
-  FrozenViews(Host* host, Consensus* consensus);
+  explicit FrozenViews(RouterShared* shared);
   ~FrozenViews();
 
   void fenced(uint32_t group, const FenceId& id, FencedView view) noexcept override;
@@ -51,9 +54,9 @@ class FrozenViews final : public FenceObserver {
     Ref<StorageView> resolved = {};
   };
   // Of one loop, on it.
-  class Shelf final : private Task {
+  class Shelf {
    public:
-    explicit Shelf(Loop* loop) : loop_(loop) {}
+    explicit Shelf(Scope* scope) : scope_(scope) {}
     void add(Kept kept);
     bool has_any(uint32_t group) const;
     Kept* find(uint32_t group, const FenceId& id);
@@ -61,10 +64,10 @@ class FrozenViews final : public FenceObserver {
     void stop();
 
    private:
-    void run() noexcept override;
+    void drop_expired();
 
-    Loop* loop_;
-    Ref<Timer> timer_;
+    Scope* scope_;
+    Alarm next_check_{scope_, [this] { drop_expired(); }};
     std::vector<Kept> kept_;  // the oldest first
     std::deque<FenceId> released_;  // lately; a follower may apply such a fence only afterwards
     bool stopped_ = false;

@@ -169,8 +169,7 @@ Async<> Verification::ask(Step* step, uint32_t node) {
   const std::string request = encode_view_digest_request({0, fence_, group_, step->kind});
   Inspection response;
   const auto accept = [&response](uint32_t, ByteView reply) {
-    uint64_t id = 0;
-    return decode_view_digest_reply(reply, &id, &response);
+    return decode_view_digest_reply(reply, &response);
   };
   const RpcOutcome outcome =
       co_await rpc_->ask_peer(&scope_, node, request, scope_.now_ns() + kDigestNs, accept);

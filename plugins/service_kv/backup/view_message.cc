@@ -112,9 +112,9 @@ std::string encode_view_digest_reply(uint64_t id, const Inspection& inspection) 
   return out;
 }
 
-bool decode_view_digest_reply(ByteView message, uint64_t* id, Inspection* out) {
+bool decode_view_digest_reply(ByteView message, Inspection* out) {
   WireReader reader = read_behind(MessageType::view_digest_reply, message);
-  *id = reader.number<uint64_t>();
+  reader.raw(sizeof(uint64_t));  // the call id
   *out = {};
   out->digest.status = static_cast<ViewPageStatus>(reader.number<uint8_t>());
   out->digest.items = reader.number<uint64_t>();
@@ -144,9 +144,9 @@ std::string encode_view_page_reply(uint64_t id, const ViewPage& page) {
   return out;
 }
 
-bool decode_view_page_reply(ByteView message, uint64_t* id, ViewPage* out) {
+bool decode_view_page_reply(ByteView message, ViewPage* out) {
   WireReader reader = read_behind(MessageType::view_page_reply, message);
-  *id = reader.number<uint64_t>();
+  reader.raw(sizeof(uint64_t));  // the call id
   const auto status = reader.number<uint8_t>();
   const auto more = reader.number<uint8_t>();
   out->last = std::string(reader.text());

@@ -28,13 +28,13 @@ std::string encode_view_page_request(const ViewPageRequest& request);
 bool decode_view_page_request(ByteView message, ViewPageRequest* out);
 
 std::string encode_view_page_reply(uint64_t id, const ViewPage& page);
-bool decode_view_page_reply(ByteView message, uint64_t* id, ViewPage* out);
+bool decode_view_page_reply(ByteView message, ViewPage* out);
 
 std::string encode_view_digest_request(const InspectionRequest& request);
 bool decode_view_digest_request(ByteView message, InspectionRequest* out);
 
 std::string encode_view_digest_reply(uint64_t id, const Inspection& inspection);
-bool decode_view_digest_reply(ByteView message, uint64_t* id, Inspection* out);
+bool decode_view_digest_reply(ByteView message, Inspection* out);
 
 std::string encode_view_lease(const FenceId& fence, uint64_t duration_ns);
 bool decode_view_lease(ByteView message, FenceId* fence, uint64_t* duration_ns);

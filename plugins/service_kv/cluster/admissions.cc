@@ -30,7 +30,6 @@ Job* waiting_job(ControlState* state, uint64_t id) {
 
 Admissions::Admissions(RouterShared* shared, Control* control, Scheduler* scheduler)
     : JobComponent(shared->host->loop(0)),
-      shared_(shared),
       control_(control),
       scheduler_(scheduler),
       host_(shared->host) {}

@@ -30,7 +30,6 @@ class Admissions final : public JobComponent {
   void judge(const Newcomer& newcomer, const std::string& address);
   void note(const std::string& why, bool final);
 
-  RouterShared* shared_;
   Control* control_;
   Scheduler* scheduler_;
   Host* host_;

@@ -171,15 +171,17 @@ void BackupRegistry::enqueue(const VerbRequest& request, const AdminOperation::R
   add(std::move(change));
 }
 
-void BackupRegistry::find_owner(const OwnerQuery& query, uint64_t deadline_ns,
-                                const std::function<void(std::optional<std::string>)>& done) {
+Async<std::optional<std::string>> BackupRegistry::find_owner(OwnerQuery query,
+                                                             uint64_t deadline_ns) {
+  Awaited<Document> responded;
   Change change;
-  change.respond = [done](Document response) {
-    done(response.http_status == 200 ? std::optional(std::move(response.json)) : std::nullopt);
-  };
+  change.respond = responded.callback();
   change.deadline_ns = deadline_ns;
-  change.query = query;
+  change.query = std::move(query);
   add(std::move(change));
+  Document response = co_await responded;
+  if (response.http_status != 200) co_return std::nullopt;
+  co_return std::move(response.json);
 }
 
 void BackupRegistry::add(Change change) {

@@ -33,9 +33,8 @@ class BackupRegistry final : public JobComponent {
 
   BackupRegistry(Host* host, Control* control);
 
-  // Calls `done` once with the current owner, or with nothing if that cannot be confirmed.
-  void find_owner(const OwnerQuery& query, uint64_t deadline_ns,
-                  const std::function<void(std::optional<std::string>)>& done);
+  // The current owner, or nothing if that cannot be confirmed.
+  Async<std::optional<std::string>> find_owner(OwnerQuery query, uint64_t deadline_ns);
 
   void add_actions(AdminTable* actions);
   void set_topology(const std::shared_ptr<const Topology>& topology) override;

@@ -5,7 +5,6 @@
 #define GREY_SERVICE_KV_CLUSTER_VERBS_H_
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>

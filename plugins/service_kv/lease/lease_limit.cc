@@ -32,10 +32,6 @@ void LeaseLimit::count_grant(uint32_t group) {
   ++total_;
 }
 
-void LeaseLimit::reconsider(uint32_t group, uint64_t refused_at, std::function<void(bool)> done) {
-  router_->calls()->spawn(reconsider(group, refused_at), std::move(done));
-}
-
 Async<bool> LeaseLimit::reconsider(uint32_t group, uint64_t refused_at) {
   if (is_census_due()) router_->calls()->spawn(take_census());
   if (is_counting_) {

@@ -7,7 +7,6 @@
 #define GREY_SERVICE_KV_LEASE_LEASE_LIMIT_H_
 
 #include <cstdint>
-#include <functional>
 #include <map>
 
 #include "runtime/scope.h"
@@ -30,7 +29,6 @@ class LeaseLimit {
   void count_grant(uint32_t group);
   // A grant has been refused at the limit `refused_at`. Returns whether the limit has risen.
   Async<bool> reconsider(uint32_t group, uint64_t refused_at);
-  void reconsider(uint32_t group, uint64_t refused_at, std::function<void(bool has_risen)> done);
 
  private:
   uint64_t share_of(uint32_t group) const;

@@ -6,7 +6,6 @@
 #define GREY_SERVICE_KV_RESERVED_STRAY_RENAME_H_
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>

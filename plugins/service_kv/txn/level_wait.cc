@@ -1,7 +1,6 @@
 #include "txn/level_wait.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace grey::kv {
 namespace {
@@ -24,26 +23,13 @@ bool expects_txn_level(const ControlState& control) {
   return level == 0 || level >= kTxnLevel;
 }
 
-Refusal wait_for_level(Router* router, uint32_t level, uint64_t deadline_ns, const char* too_low,
-                       std::function<void()> retry) {
-  const uint32_t expected = expected_level(*router->current_topology()->control);
-  if (expected != 0 && expected < level) return {KvCode::not_implemented, too_low};
-  InternalCalls* calls = router->calls();
-  if (calls->stopping() || calls->loop()->now_ns() + kLevelPollNs >= deadline_ns) {
-    return {KvCode::read_only, kLevelIsChanging};
-  }
-  calls->after(kLevelPollNs, std::move(retry));
-  return {};
-}
-
 Async<Refusal> wait_for_level(Router* router, uint32_t level, uint64_t deadline_ns,
                               const char* too_low) {
   while (router->current_topology()->control->cluster.level < level) {
-    Resumer paused;
-    const Refusal refusal =
-        wait_for_level(router, level, deadline_ns, too_low, [&paused] { paused.resume(); });
-    if (refusal.code != KvCode::ok) co_return refusal;
-    co_await paused;
+    const uint32_t expected = expected_level(*router->current_topology()->control);
+    if (expected != 0 && expected < level) co_return Refusal{KvCode::not_implemented, too_low};
+    const bool may_retry = co_await router->calls()->retry_after(kLevelPollNs, deadline_ns);
+    if (!may_retry) co_return Refusal{KvCode::read_only, kLevelIsChanging};
   }
   co_return Refusal{};
 }

@@ -3,7 +3,6 @@
 #define GREY_SERVICE_KV_LEVEL_WAIT_H_
 
 #include <cstdint>
-#include <functional>
 
 #include "request/router.h"
 
@@ -18,9 +17,6 @@ bool expects_txn_level(const ControlState& control);
 // `too_low` is the message for a cluster that is not activating the level.
 Async<Refusal> wait_for_level(Router* router, uint32_t level, uint64_t deadline_ns,
                               const char* too_low);
-// One pause of that wait, for a caller that has found a lower level. After ok, `retry` is called.
-Refusal wait_for_level(Router* router, uint32_t level, uint64_t deadline_ns, const char* too_low,
-                       std::function<void()> retry);
 
 }  // namespace grey::kv
 

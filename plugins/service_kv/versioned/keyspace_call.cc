@@ -1,6 +1,7 @@
 #include "versioned/keyspace_call.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "grey/glue/mark.h"
@@ -34,160 +35,171 @@ const char* keyspace_message(KvCode code) {
   return usual_message(code);
 }
 
-// Deletes itself after its response.
-class KeyspaceJob {
+// Prepares the attempts of one call. While it lives, the call counts against the router's limits
+// and holds the memory for its result.
+class KeyspaceAttempts {
  public:
-  KeyspaceJob(Router* router, KeyspaceCall call, KeyspaceDone done)
+  KeyspaceAttempts(Router* router, KeyspaceCall* call)
       : router_(router),
-        call_(std::move(call)),
-        done_(std::move(done)),
+        call_(*call),
         head_(keyspace_command_head(call_.command.view())),
         kind_(kind_of(head_)),
         bytes_(call_.command.size()) {
     if (!is_poll_kind(kind_)) router_->begun(bytes_);
-    if (kind_ == OperationKind::keyspace_read || call_.returns_values) {
+    if (is_read() || call_.returns_values) {
       memory_.open(router->results(), call_.account.get());
     }
   }
-  KeyspaceJob(const KeyspaceJob&) = delete;
-  KeyspaceJob& operator=(const KeyspaceJob&) = delete;
-
-  void start() {
-    if (level() >= kKeyspaceLevel) {
-      if (head_.writes) return write(expected_result_bytes());
-      return send(kind_ == OperationKind::keyspace_read ? memory_.first_allowance(1) : UINT64_MAX);
-    }
-    const Refusal refusal = wait_for_level(router_, kKeyspaceLevel, call_.deadline_ns,
-                                           kKeyspacesNeedLevel, [this] { start(); });
-    if (refusal.code == KvCode::ok) return;
-    router_->calls()->soon([this, refusal] { fail(refusal.code, refusal.message); });
-  }
-
- private:
-  ~KeyspaceJob() {
+  ~KeyspaceAttempts() {
     if (!is_poll_kind(kind_)) router_->ended(bytes_);
   }
 
   uint32_t level() const { return router_->current_topology()->control->cluster.level; }
+  std::string_view root() const { return head_.root; }
+  bool is_read() const { return kind_ == OperationKind::keyspace_read; }
 
-  uint64_t expected_result_bytes() const {
-    if (!call_.returns_values) return 0;
-    return std::min<uint64_t>(memory_.expected_bytes(), call_.limits.allowance_bytes);
+  // For a result of unknown size.
+  void prepare() {
+    if (head_.writes) return prepare_write(expected_result_bytes());
+    allowance_bytes_ = is_read() ? memory_.first_allowance(1) : UINT64_MAX;
   }
 
-  // A write cannot be repeated with more memory, so it first reserves what it will probably need.
-  void write(uint64_t result_bytes) {
-    if (level() >= kKeyspaceLimitsLevel) {
-      call_.command = with_limits(call_.command.view(), call_.limits);
-      head_ = keyspace_command_head(call_.command.view());
-    }
-    if (!call_.returns_values) return send(UINT64_MAX);
-    result_bytes = std::min(result_bytes, memory_.max_bytes());
-    if (memory_.keep(result_bytes)) return send(UINT64_MAX);
-    memory_.trim(0);
-    memory_.reserve(result_bytes, &call_.deadline_ns, [this](bool granted) {
-      granted ? send(UINT64_MAX) : fail(KvCode::busy, kNoResultMemory);
-    });
-  }
-
-  void write_with_allowance(uint64_t bytes) {
+  void prepare_larger_write(uint64_t bytes) {
     GREY_MARK("keyspace: a write is repeated with a larger allowance");
     call_.limits.allowance_bytes = static_cast<uint32_t>(bytes);
     if (call_.found_large) call_.found_large();
-    write(bytes);
+    prepare_write(bytes);
   }
 
-  void send(uint64_t allowance_bytes) {
+  void prepare_larger_read(uint64_t bytes) {
+    if (call_.found_large) call_.found_large();
+    allowance_bytes_ = bytes;
+    missing_bytes_ = bytes;
+  }
+
+  // What must be reserved before the prepared attempt is sent.
+  std::optional<uint64_t> take_missing_bytes() { return std::exchange(missing_bytes_, {}); }
+
+  Async<bool> reserve(uint64_t bytes) {
+    Awaited<bool> granted;
+    memory_.trim(0);
+    memory_.reserve(bytes, &call_.deadline_ns, granted.callback());
+    co_return co_await granted;
+  }
+
+  Async<ShardReply> send() {
     const ByteView key = view_of(head_.root);
     const uint32_t group = key.size == 0 ? call_.group : router_->map().group_of(key);
     const bool is_idempotent = kind_ == OperationKind::keyspace_lease ||
                                head_.verb == KvVersionedVerb::inspect_lease ||
                                head_.verb == kCreateKeyspace || head_.verb == kImportItems;
-    const KvConsistency consistency =
-        kind_ == OperationKind::keyspace_read ? call_.consistency : KvConsistency::linearizable;
-    router_->calls()->call({kind_, group, call_.command, call_.deadline_ns, is_idempotent,
-                            allowance_bytes, consistency, key},
-                           [this](const Operation& operation) { replied(operation); });
+    const KvConsistency consistency = is_read() ? call_.consistency : KvConsistency::linearizable;
+    return router_->calls()->ask_shard({kind_, group, call_.command, call_.deadline_ns,
+                                        is_idempotent, allowance_bytes_, consistency, key});
   }
 
-  void replied(const Operation& operation) {
-    if (operation.code == kResultWithheld) {
-      return operation.is_write() ? write_with_allowance(operation.wanted_allowance)
-                                  : send_with_memory(operation.read().withheld_bytes);
-    }
-    if (operation.code == kMoved) return fail(KvCode::no_quorum, "the shard has been split; retry");
-    if (operation.code != KvCode::ok) return fail(operation.code, operation.message);
-    if (kind_ == OperationKind::keyspace_read) {
-      if (!memory_.keep(operation.value.size())) return send_with_memory(operation.value.size());
-      memory_.note(operation.value.size());
-    } else if (call_.returns_values) {
-      if (!memory_.keep_or_buffer(operation.value.size())) {
-        return fail(KvCode::unknown_outcome, kResultDropped);
-      }
-      memory_.note(operation.value.size());
-    }
-    KeyspaceReply reply;
-    if (!reply.decode(operation.value)) return fail(KvCode::internal, "");
-    if (reply.code == kNoKeyspace && std::exchange(call_.creates_keyspace, false)) return create();
-    // The client may know the revision from a replica that is ahead of this one.
-    if (reply.code == kFutureRevision &&
-        std::exchange(call_.consistency, KvConsistency::linearizable) == KvConsistency::stale) {
-      return start();
-    }
-    if (reply.code == kRevisionCompacted && was_overtaken(reply.state.status)) return start();
-    reply.message = keyspace_message(reply.code);
-    if (kind_ == OperationKind::keyspace_read)
-      reply.leader = operation.read_as<KeyspaceReadProgress>().leader;
-    if (reply.code == kKeyspaceInactive) reply.code = KvCode::starting;
-    finish(reply);
+  // False: the result must be dropped.
+  bool keep_result(uint64_t bytes) {
+    if (!is_read() && !call_.returns_values) return true;
+    const bool is_kept = is_read() ? memory_.keep(bytes) : memory_.keep_or_buffer(bytes);
+    if (is_kept) memory_.note(bytes);
+    return is_kept;
   }
 
   // Whether a compaction has passed the revision that a read has chosen itself.
   bool was_overtaken(const KvKeyspaceStatus& status) const {
     KeyspaceCommand command;
-    return kind_ == OperationKind::keyspace_read &&
-           decode_keyspace_command(call_.command.view(), &command) &&
+    return is_read() && decode_keyspace_command(call_.command.view(), &command) &&
            std::ranges::none_of(command.operations, [&status](const KvVersionedOperation& each) {
              return each.verb == KvVersionedVerb::range && each.number > 0 &&
                     each.number < status.compacted;
            });
   }
 
-  void send_with_memory(uint64_t bytes) {
-    if (call_.found_large) call_.found_large();
-    memory_.trim(0);
-    memory_.reserve(bytes, &call_.deadline_ns, [this, bytes](bool granted) {
-      granted ? send(bytes) : fail(KvCode::busy, kNoResultMemory);
-    });
+ private:
+  uint64_t expected_result_bytes() const {
+    if (!call_.returns_values) return 0;
+    return std::min<uint64_t>(memory_.expected_bytes(), call_.limits.allowance_bytes);
   }
 
-  void create() {
-    call_.consistency = KvConsistency::linearizable;
-    call_keyspace(router_, {keyspace_verb(head_.root, kCreateKeyspace), call_.deadline_ns},
-                  [this](const KeyspaceReply& reply) {
-                    // The client's own request has had no effect.
-                    if (reply.code == KvCode::unknown_outcome) return fail(KvCode::no_quorum, "");
-                    reply.code == KvCode::ok ? start() : fail(reply.code, reply.message);
-                  });
-  }
-
-  void fail(KvCode code, const char* message) {
-    finish({code, *message != '\0' ? message : usual_message(code)});
-  }
-
-  void finish(const KeyspaceReply& reply) {
-    done_(reply);
-    delete this;
+  // A write cannot be repeated with more memory, so it first reserves what it will probably need.
+  void prepare_write(uint64_t result_bytes) {
+    if (level() >= kKeyspaceLimitsLevel) {
+      call_.command = with_limits(call_.command.view(), call_.limits);
+      head_ = keyspace_command_head(call_.command.view());
+    }
+    if (!call_.returns_values) return;
+    result_bytes = std::min(result_bytes, memory_.max_bytes());
+    if (!memory_.keep(result_bytes)) missing_bytes_ = result_bytes;
   }
 
   Router* const router_;
-  KeyspaceCall call_;
-  const KeyspaceDone done_;
+  KeyspaceCall& call_;
   KeyspaceCommandHead head_;
   const OperationKind kind_;
   const uint64_t bytes_;
   ResultMemory memory_;
+  uint64_t allowance_bytes_ = UINT64_MAX;
+  std::optional<uint64_t> missing_bytes_;
 };
+
+// It calls `done` instead of returning the reply, whose memory must stay reserved until then. Each
+// coroutine allocates, so a call that succeeds at once awaits only the shard.
+Async<> run_keyspace_call(Router* router, KeyspaceCall call, KeyspaceDone done) {
+  const auto fail = [&done](KvCode code, const char* message) {
+    done({code, *message != '\0' ? message : usual_message(code)});
+  };
+  KeyspaceAttempts attempts(router, &call);
+  if (attempts.level() < kKeyspaceLevel) {
+    const Refusal refusal =
+        co_await wait_for_level(router, kKeyspaceLevel, call.deadline_ns, kKeyspacesNeedLevel);
+    if (refusal.code != KvCode::ok) {
+      co_await router->calls()->yield();  // no response inside call_keyspace()
+      co_return fail(refusal.code, refusal.message);
+    }
+  }
+
+  attempts.prepare();
+  while (true) {
+    if (const std::optional<uint64_t> bytes = attempts.take_missing_bytes()) {
+      const bool is_granted = co_await attempts.reserve(*bytes);
+      if (!is_granted) co_return fail(KvCode::busy, kNoResultMemory);
+    }
+    const ShardReply sent = co_await attempts.send();
+    if (sent->code == kResultWithheld) {
+      sent->is_write() ? attempts.prepare_larger_write(sent->wanted_allowance)
+                       : attempts.prepare_larger_read(sent->read().withheld_bytes);
+      continue;
+    }
+    if (sent->code == kMoved) co_return fail(KvCode::no_quorum, "the shard has been split; retry");
+    if (sent->code != KvCode::ok) co_return fail(sent->code, sent->message);
+    if (!attempts.keep_result(sent->value.size())) {
+      if (!attempts.is_read()) co_return fail(KvCode::unknown_outcome, kResultDropped);
+      attempts.prepare_larger_read(sent->value.size());
+      continue;
+    }
+
+    KeyspaceReply reply;
+    if (!reply.decode(sent->value)) co_return fail(KvCode::internal, "");
+    if (reply.code == kNoKeyspace && std::exchange(call.creates_keyspace, false)) {
+      KeyspaceCall create{keyspace_verb(attempts.root(), kCreateKeyspace), call.deadline_ns};
+      const KeyspaceReply* created = co_await ask_keyspace(router, std::move(create));
+      // The client's own request has had no effect.
+      if (created->code == KvCode::unknown_outcome) co_return fail(KvCode::no_quorum, "");
+      if (created->code != KvCode::ok) co_return fail(created->code, created->message);
+      call.consistency = KvConsistency::linearizable;
+    } else if (reply.code == kFutureRevision && call.consistency == KvConsistency::stale) {
+      // The client may know the revision from a replica that is ahead of this one.
+      call.consistency = KvConsistency::linearizable;
+    } else if (reply.code != kRevisionCompacted || !attempts.was_overtaken(reply.state.status)) {
+      reply.message = keyspace_message(reply.code);
+      if (attempts.is_read()) reply.leader = sent->read_as<KeyspaceReadProgress>().leader;
+      if (reply.code == kKeyspaceInactive) reply.code = KvCode::starting;
+      co_return done(reply);
+    }
+    attempts.prepare();
+  }
+}
 
 }  // namespace
 
@@ -199,7 +211,7 @@ void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done) {
                             verb == kListKeyspaces ||
                             (verb == KvVersionedVerb::keep_alive && router->has_reserve());
   if (code == KvCode::ok || (code == KvCode::busy && has_priority)) {
-    return (new KeyspaceJob(router, std::move(call), std::move(done)))->start();
+    return router->calls()->spawn(run_keyspace_call(router, std::move(call), std::move(done)));
   }
   router->calls()->soon([code, done = std::move(done)] { done({code, usual_message(code)}); });
 }

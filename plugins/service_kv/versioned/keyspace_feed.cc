@@ -72,26 +72,26 @@ void KeyspaceFeed::resume(Follower* follower, bool is_new) {
   if (follower->after >= live_from_) {
     live_.add(follower);
     if (std::exchange(is_polling_, true)) return;
-    return router_->calls()->soon([self = shared_from_this()] { self->poll(); });
+    return router_->calls()->spawn(poll());
   }
   const bool was_holding = pace_.is_holding();
   const bool is_held = is_new && pace_.hold(now_ns());
   lagging_.add(follower, is_held);
-  if (!is_held) return read_history_after(kNextIterationNs);
-  if (!was_holding) release_when_due();
+  if (!is_held) return start_reading_history();
+  if (!was_holding) router_->calls()->spawn(release_when_due());
 }
 
-void KeyspaceFeed::release_when_due() {
-  if (pace_.release_ns() > now_ns() && !router_->calls()->stopping()) {
-    return router_->calls()->after(pace_.release_ns() - now_ns(),
-                                   [self = shared_from_this()] { self->release_when_due(); });
+Async<> KeyspaceFeed::release_when_due() {
+  const auto alive = shared_from_this();
+  while (pace_.release_ns() > now_ns() && !router_->calls()->stopping()) {
+    co_await router_->calls()->sleep_until(pace_.release_ns());
   }
   pace_.release();
   lagging_.release();
-  read_history_after(kNextIterationNs);
+  start_reading_history();
 }
 
-void KeyspaceFeed::send(Read read, bool is_poll) {
+Async<const KeyspaceReply*> KeyspaceFeed::send(const Read& read, bool is_poll) {
   const KeyInterval all_keys;
   KvVersionedOperation operation{};
   operation.verb = kReadChanges;
@@ -100,69 +100,75 @@ void KeyspaceFeed::send(Read read, bool is_poll) {
   operation.number = read.after;
   operation.lease = static_cast<int64_t>(keyspace_id_);
   operation.limit = is_poll ? kFeedWaitMs : 0;
-  read.started_ns = now_ns();
   KeyspaceCall call{encode_keyspace_command(root_, {&operation, 1}),
                     now_ns() + (is_poll ? kFeedTimeoutNs : kDefaultTimeoutNs)};
-  call_keyspace(router_, std::move(call),
-                [this, self = shared_from_this(), read = std::move(read),
-                 is_poll](const KeyspaceReply& reply) {
-                  if (reply.code == KvCode::ok) heard_ns_ = now_ns();
-                  if (reply.code == KvCode::ok || reply.code == kRevisionCompacted) {
-                    note_status(reply.state.status);
-                  }
-                  check_permissions();
-                  is_poll ? polled(read, reply) : history_read(read, reply);
-                });
+  return ask_keyspace(router_, std::move(call));
 }
 
-void KeyspaceFeed::poll() {
-  is_polling_ = !live_.members.empty();
-  if (is_polling_) send({live_.position, live_.previous_wanted != 0}, true);
+void KeyspaceFeed::note_reply(const KeyspaceReply& reply) {
+  if (reply.code == KvCode::ok) heard_ns_ = now_ns();
+  if (reply.code == KvCode::ok || reply.code == kRevisionCompacted) note_status(reply.state.status);
+  check_permissions();
 }
 
-void KeyspaceFeed::polled(const Read& read, const KeyspaceReply& reply) {
-  if (reply.code == KvCode::ok) {
-    const EventPage page(reply, read.with_previous);
-    WatchGroup* const group = &live_;
-    live_from_ = page.through;
-    deliver({&group, 1}, read, page);
-    live_.position = page.through;
-  } else if (reply.code == kRevisionCompacted) {
-    // A member may be ahead of the group, so each continues from its own position.
-    const Watches overtaken = members_of(live_);
-    for (const auto& watch : overtaken) pause(watch->follower());
-    live_.position = live_from_ = status_.revision;
-    for (const auto& watch : overtaken) resume(watch->follower());
-  } else if (ends_keyspace_watch(reply.code)) {
-    for (const auto& watch : members_of(live_)) watch->end(reply.code, reply.message);
-  } else {
-    return router_->calls()->after(kFeedRetryNs, [self = shared_from_this()] { self->poll(); });
-  }
-  poll();
-}
-
-// The watches that resume in one loop iteration share the first read.
-void KeyspaceFeed::read_history_after(uint64_t delay_ns) {
-  if (lagging_.size() == 0 || std::exchange(is_reading_, true)) return;
-  router_->calls()->after(delay_ns, [self = shared_from_this()] { self->read_history(); });
-}
-
-void KeyspaceFeed::read_history() {
-  const WatchGroup* group = lagging_.next();
-  is_reading_ = group != nullptr;
-  if (!group) return;
-  GREY_MARK("keyspace: a watch reads the history");
-  Read read{group->position, group->previous_wanted != 0};
-  if (lagging_.size() == 1 && group->members.size() <= kFilteredWatches) {
-    for (const auto& watch : members_of(*group)) {
-      if (!read.keys) read.keys = watch->keys();
-      read.keys->extend(watch->keys());
+Async<> KeyspaceFeed::poll() {
+  const auto alive = shared_from_this();
+  co_await router_->calls()->yield();
+  while (!live_.members.empty()) {
+    const Read read{live_.position, live_.previous_wanted != 0};
+    const KeyspaceReply* reply = co_await send(read, true);
+    note_reply(*reply);
+    if (reply->code == KvCode::ok) {
+      const EventPage page(*reply, read.with_previous);
+      WatchGroup* const group = &live_;
+      live_from_ = page.through;
+      deliver({&group, 1}, read, page);
+      live_.position = page.through;
+    } else if (reply->code == kRevisionCompacted) {
+      // A member may be ahead of the group, so each continues from its own position.
+      const Watches overtaken = members_of(live_);
+      for (const auto& watch : overtaken) pause(watch->follower());
+      live_.position = live_from_ = status_.revision;
+      for (const auto& watch : overtaken) resume(watch->follower());
+    } else if (ends_keyspace_watch(reply->code)) {
+      for (const auto& watch : members_of(live_)) watch->end(reply->code, reply->message);
+    } else {
+      co_await router_->calls()->sleep(kFeedRetryNs);
     }
   }
-  send(std::move(read), false);
+  is_polling_ = false;
 }
 
-void KeyspaceFeed::history_read(const Read& read, const KeyspaceReply& reply) {
+void KeyspaceFeed::start_reading_history() {
+  if (!std::exchange(is_reading_, true)) router_->calls()->spawn(read_history());
+}
+
+// The watches that resume in one loop iteration share the first read. Like poll(), it ends at
+// shutdown because the watches do.
+Async<> KeyspaceFeed::read_history() {
+  const auto alive = shared_from_this();
+  uint64_t delay_ns = kNextIterationNs;
+  while (lagging_.size() != 0) {
+    co_await router_->calls()->sleep(delay_ns);
+    const WatchGroup* group = lagging_.next();
+    if (!group) break;
+    GREY_MARK("keyspace: a watch reads the history");
+    Read read{group->position, group->previous_wanted != 0};
+    if (lagging_.size() == 1 && group->members.size() <= kFilteredWatches) {
+      for (const auto& watch : members_of(*group)) {
+        if (!read.keys) read.keys = watch->keys();
+        read.keys->extend(watch->keys());
+      }
+    }
+    read.started_ns = now_ns();
+    const KeyspaceReply* reply = co_await send(read, false);
+    note_reply(*reply);
+    delay_ns = serve_lagging(read, *reply) ? kNextIterationNs : kFeedRetryNs;
+  }
+  is_reading_ = false;
+}
+
+bool KeyspaceFeed::serve_lagging(const Read& read, const KeyspaceReply& reply) {
   // A new leader may not have applied the revisions yet.
   const bool has_page = reply.code == KvCode::ok && reply.results.front().revision > read.after;
   if (has_page) {
@@ -188,8 +194,7 @@ void KeyspaceFeed::history_read(const Read& read, const KeyspaceReply& reply) {
       }
     }
   }
-  is_reading_ = false;
-  read_history_after(has_page || ends_keyspace_watch(reply.code) ? kNextIterationNs : kFeedRetryNs);
+  return has_page || ends_keyspace_watch(reply.code);
 }
 
 // Afterwards, the groups' remaining members need nothing up to the page's end. It takes time for

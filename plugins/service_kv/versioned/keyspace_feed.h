@@ -24,7 +24,7 @@ namespace grey::kv {
 
 class KeyspaceWatch;
 
-// On the router's loop. Its watches and its calls in flight keep it alive.
+// On the router's loop. Its watches and its jobs keep it alive.
 class KeyspaceFeed : public std::enable_shared_from_this<KeyspaceFeed> {
  public:
   KeyspaceFeed(Router* router, std::string root, uint64_t keyspace_id);
@@ -55,13 +55,14 @@ class KeyspaceFeed : public std::enable_shared_from_this<KeyspaceFeed> {
   };
 
   uint64_t now_ns() const { return router_->own_loop()->now_ns(); }
-  void send(Read read, bool is_poll);
-  void poll();
-  void polled(const Read& read, const KeyspaceReply& reply);
-  void read_history_after(uint64_t delay_ns);
-  void read_history();
-  void history_read(const Read& read, const KeyspaceReply& reply);
-  void release_when_due();
+  Async<const KeyspaceReply*> send(const Read& read, bool is_poll);
+  void note_reply(const KeyspaceReply& reply);
+  Async<> poll();
+  void start_reading_history();
+  Async<> read_history();
+  // False if the read has achieved nothing.
+  bool serve_lagging(const Read& read, const KeyspaceReply& reply);
+  Async<> release_when_due();
 
   void deliver(std::span<WatchGroup* const> groups, const Read& read, const EventPage& page);
   void note_status(const KvKeyspaceStatus& status);

@@ -18,50 +18,46 @@ KeyspaceCall with_changed_operation(KeyspaceCall call, Change change) {
   return call;
 }
 
-void add_lease_keys(Router* router, const KeyspaceCall& call, const KvVersionedResult& lease,
-                    const KeyspaceDone& done) {
-  const auto to_listing = [](KvVersionedOperation* inspect) { inspect->verb = kListLeaseKeys; };
-  call_keyspace(router, with_changed_operation(call, to_listing),
-                [lease, done](const KeyspaceReply& listed) {
-                  KeyspaceReply reply;
-                  if (listed.code != KvCode::ok || !reply.decode(listed.bytes)) return done(listed);
-                  KvVersionedResult& result = reply.results.front();
-                  result.lease = lease.lease;
-                  result.ttl_ms = lease.ttl_ms;
-                  result.remaining_ms = lease.remaining_ms;
-                  done(reply);
-                });
-}
-
 }  // namespace
 
-void grant_keyspace_lease(Router* router, LeaseLimit* limit, KeyspaceCall call, KeyspaceDone done) {
-  const uint32_t group =
-      router->map().group_of(view_of(keyspace_command_head(call.command.view()).root));
-  const uint64_t leases = limit->of(group);
-  call = with_changed_operation(std::move(call),
-                                [leases](KvVersionedOperation* grant) { grant->limit = leases; });
-  call_keyspace(router, call, [=, done = std::move(done)](const KeyspaceReply& reply) {
-    if (reply.code == KvCode::ok) limit->count_grant(group);
-    if (reply.code != KvCode::busy || !reply.is_from_replica()) return done(reply);
-    limit->reconsider(group, leases, [=](bool has_risen) {
-      has_risen ? grant_keyspace_lease(router, limit, call, done)
-                : done({KvCode::busy, kTooManyLeases});
-    });
-  });
+Async<> grant_keyspace_lease(Router* router, LeaseLimit* limit, KeyspaceCall call,
+                             KeyspaceDone done) {
+  while (true) {
+    const uint32_t group =
+        router->map().group_of(view_of(keyspace_command_head(call.command.view()).root));
+    const uint64_t leases = limit->of(group);
+    const auto set_limit = [leases](KvVersionedOperation* grant) { grant->limit = leases; };
+    KeyspaceCall limited = with_changed_operation(call, set_limit);
+    const KeyspaceReply* reply = co_await ask_keyspace(router, std::move(limited));
+    if (reply->code == KvCode::ok) limit->count_grant(group);
+    if (reply->code != KvCode::busy || !reply->is_from_replica()) co_return done(*reply);
+    const bool has_risen = co_await limit->reconsider(group, leases);
+    if (!has_risen) break;
+  }
+  done({KvCode::busy, kTooManyLeases});
 }
 
-void inspect_keyspace_lease(Router* router, const KeyspaceCall& call, KeyspaceDone done) {
+Async<> inspect_keyspace_lease(Router* router, KeyspaceCall call, KeyspaceDone done) {
   if (!call.returns_values ||
       router->current_topology()->control->cluster.level < kKeyspaceLimitsLevel) {
-    return call_keyspace(router, call, std::move(done));
+    co_return call_keyspace(router, std::move(call), std::move(done));
   }
-  const auto without_keys = [](KvVersionedOperation* inspect) { inspect->flags = 0; };
-  call_keyspace(router, with_changed_operation(call, without_keys),
-                [router, call, done = std::move(done)](const KeyspaceReply& lease) {
-                  if (lease.code != KvCode::ok) return done(lease);
-                  add_lease_keys(router, call, lease.results.front(), done);
-                });
+  KeyspaceCall without_keys =
+      with_changed_operation(call, [](KvVersionedOperation* inspect) { inspect->flags = 0; });
+  const KeyspaceReply* inspected = co_await ask_keyspace(router, std::move(without_keys));
+  if (inspected->code != KvCode::ok) co_return done(*inspected);
+  const KvVersionedResult lease = inspected->results.front();
+
+  KeyspaceCall listing = with_changed_operation(
+      call, [](KvVersionedOperation* inspect) { inspect->verb = kListLeaseKeys; });
+  const KeyspaceReply* listed = co_await ask_keyspace(router, std::move(listing));
+  KeyspaceReply reply;
+  if (listed->code != KvCode::ok || !reply.decode(listed->bytes)) co_return done(*listed);
+  KvVersionedResult& result = reply.results.front();
+  result.lease = lease.lease;
+  result.ttl_ms = lease.ttl_ms;
+  result.remaining_ms = lease.remaining_ms;
+  done(reply);
 }
 
 }  // namespace grey::kv

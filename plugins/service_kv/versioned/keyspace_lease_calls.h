@@ -8,12 +8,13 @@ namespace grey::kv {
 
 class LeaseLimit;
 
-// Both are as call_keyspace(), for a command with that verb.
+// Both are jobs that respond like call_keyspace(), for a command with that verb.
 
 // Sets the grant's limit.
-void grant_keyspace_lease(Router* router, LeaseLimit* limit, KeyspaceCall call, KeyspaceDone done);
+Async<> grant_keyspace_lease(Router* router, LeaseLimit* limit, KeyspaceCall call,
+                             KeyspaceDone done);
 // From feature level 5 on, a read lists the lease's keys, because a log entry would delay writes.
-void inspect_keyspace_lease(Router* router, const KeyspaceCall& call, KeyspaceDone done);
+Async<> inspect_keyspace_lease(Router* router, KeyspaceCall call, KeyspaceDone done);
 
 }  // namespace grey::kv
 

@@ -25,10 +25,15 @@ bool may_repeat_erase_step(KvCode code) {
          code == KvCode::read_only;
 }
 
-// `state` is that in which the whole range was refused. It and `command` are read inside the call.
-Async<> erase_range_in_steps(Router* router, const KeyspaceCommand& command,
-                             const KeyspaceState& state, uint64_t history_bytes,
+// `command` is that of `whole`, decoded.
+Async<> erase_range_in_steps(Router* router, KeyspaceCall whole, KeyspaceCommand command,
                              KeyspaceDone done) {
+  const KeyspaceReply* reply = co_await ask_keyspace(router, whole);
+  if (reply->code != KvCode::too_large || !reply->is_from_replica() ||
+      router->current_topology()->control->cluster.level < kKeyspaceLimitsLevel) {
+    co_return done(*reply);
+  }
+
   Scope* scope = router->calls();
   const std::string root(command.root);
   std::string next(text_of(command.first().key).substr(root.size() + 1));
@@ -36,19 +41,18 @@ Async<> erase_range_in_steps(Router* router, const KeyspaceCommand& command,
   KvVersionedOperation erase{};
   erase.verb = kEraseStep;
   erase.end = view_of(end);
-  erase.number = state.status.revision;
-  erase.min_mod_revision = state.status.revision;  // later that of the last step
-  erase.lease = static_cast<int64_t>(state.id);
+  erase.number = reply->state.status.revision;
+  erase.min_mod_revision = reply->state.status.revision;  // later that of the last step
+  erase.lease = static_cast<int64_t>(reply->state.id);
 
   uint64_t progress_ns = scope->now_ns();
   uint64_t deleted = 0;
   bool is_in_doubt = false;  // about the number of deleted keys
-  const KeyspaceReply* reply = nullptr;
   while (true) {
     erase.key = view_of(next);
     KeyspaceCall call{encode_keyspace_command(root, {&erase, 1}),
                       scope->now_ns() + kDefaultTimeoutNs};
-    call.limits = {kEraseStepBytes, history_bytes};
+    call.limits = {kEraseStepBytes, whole.limits.history_bytes};
     reply = co_await ask_keyspace(router, std::move(call));
     if (reply->code == KvCode::ok) {
       progress_ns = scope->now_ns();
@@ -81,18 +85,12 @@ Async<> erase_range_in_steps(Router* router, const KeyspaceCommand& command,
 }  // namespace
 
 void erase_keyspace_range(Router* router, const KeyspaceCall& call, KeyspaceDone done) {
-  auto replied = [router, bytes = call.command, history_bytes = call.limits.history_bytes,
-                  done = std::move(done)](const KeyspaceReply& reply) {
-    KeyspaceCommand command;
-    if (reply.code != KvCode::too_large || !reply.is_from_replica() ||
-        router->current_topology()->control->cluster.level < kKeyspaceLimitsLevel ||
-        !decode_keyspace_command(bytes.view(), &command) || command.first().end.size == 0 ||
-        command.first().flags != kKvInParts) {
-      return done(reply);
-    }
-    router->calls()->spawn(erase_range_in_steps(router, command, reply.state, history_bytes, done));
-  };
-  call_keyspace(router, call, std::move(replied));
+  KeyspaceCommand command;
+  if (!decode_keyspace_command(call.command.view(), &command) || command.first().end.size == 0 ||
+      command.first().flags != kKvInParts) {
+    return call_keyspace(router, call, std::move(done));
+  }
+  router->calls()->spawn(erase_range_in_steps(router, call, std::move(command), std::move(done)));
 }
 
 }  // namespace grey::kv

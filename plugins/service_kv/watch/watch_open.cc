@@ -47,10 +47,12 @@ void Watch::open() {
   Router* router = hub_->router();
   const std::shared_ptr<const Topology> topology = router->current_topology();
   if (topology->control->cluster.level < kTxnLevel) {
-    const Refusal refusal = wait_for_level(router, kTxnLevel, deadline_ns_, kWatchesNeedLevel,
-                                           [self = shared_from_this()] { self->open(); });
-    if (refusal.code != KvCode::ok) end(refusal.code, refusal.message);
-    return;
+    const auto waited = [self = shared_from_this()](Refusal refusal) {
+      if (refusal.code == KvCode::ok) return self->open();
+      if (self->hub_) self->end(refusal.code, refusal.message);
+    };
+    return router->calls()->spawn(
+        wait_for_level(router, kTxnLevel, deadline_ns_, kWatchesNeedLevel), waited);
   }
   const Uuid& id = topology->record.cluster_id;
   cluster_ = WireReader({id.data(), id.size()}).number<uint64_t>();
