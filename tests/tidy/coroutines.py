@@ -11,6 +11,36 @@ LOCAL_VARIABLE = re.compile(
     r"(?:[;{}]|\bfor \()\s*(?:const )?(?!(?:co_\w+|return|else|delete|using|static|case|do)\b)"
     r"[\w:]+(?:<[^;]*>)?[*&]* (?:\w+|\[[\w, ]+\])(?: =| :|[;({])")
 
+SERVICE = "plugins/service_kv/"
+CALLBACK_FOLDERS = ("runtime/", "request/", "shard/", "watch/", "testing/")
+CALLBACK_PATTERNS = {
+    "self-deletion": r"\bdelete this\b|\bself[({]this[)}]",
+    "enable_shared_from_this": r"\benable_shared_from_this\b",
+    "make_timer": r"\bmake_timer\b",
+    "OperationSink": r"\bOperationSink\b",
+    "a ScanDone class": r"\b(?:class|struct)\b[^;{()]*\bScanDone\s*[,{]",
+    "InternalCalls::call or after": r"\bcalls(?:\(\)|_)?\s*->(?:call|after)\(",
+}
+CALLBACK_EXCEPTIONS = {
+    # Completions of client requests, most of them hot: a job would add allocations.
+    "access/admission.h": {"self-deletion"},
+    "access/key_requests.cc": {"self-deletion"},
+    "access/keyspace_requests.cc": {"self-deletion"},
+    # Such a completion, and a backup stream that its client can release at any time.
+    "access/admin_requests.cc": {"self-deletion", "enable_shared_from_this"},
+    # They implement the SDK's storage interfaces, whose callers pass no scope.
+    "backup/overlay_storage.cc": {"self-deletion", "a ScanDone class"},
+    "backup/overlay_view.cc": {"self-deletion", "a ScanDone class"},
+    "backup/salvage_view.h": {"a ScanDone class"},
+    # A state machine that messages drive, not a sequence of steps.
+    "cluster/genesis.cc": {"make_timer"},
+    # Shutdown must not wait for the resolver.
+    "diagnostics/host_lookups.cc": {"self-deletion"},
+    # A watcher's callback can release the watch, and with it the feed.
+    "versioned/keyspace_feed.h": {"enable_shared_from_this"},
+    "versioned/keyspace_watch.h": {"enable_shared_from_this"},
+}
+
 
 def closing(code: str, start: int) -> int:
     """The position of the bracket that closes the one at `start`."""
@@ -70,10 +100,30 @@ def coroutine_problems(code: str) -> Iterator[tuple[int, str]]:
             yield use.start(), "co_await outside a named function that returns Async"
 
 
+def code_of(text: str) -> str:
+    """Blanks comments and literals, and keeps all positions."""
+    return COMMENT_OR_LITERAL.sub(lambda found: re.sub(r"[^\n]", " ", found.group()), text)
+
+
+def check_callbacks(path: str, text: str) -> Iterator[str]:
+    """Rejects hand-written asynchronous flows where the service uses jobs."""
+    name = path.removeprefix(SERVICE)
+    if name == path or name.startswith(CALLBACK_FOLDERS) or name.endswith("_test.cc"):
+        return
+    code = code_of(text)
+    for label, pattern in CALLBACK_PATTERNS.items():
+        numbers = [code.count("\n", 0, use.start()) + 1 for use in re.finditer(pattern, code)]
+        if label not in CALLBACK_EXCEPTIONS.get(name, ()):
+            for number in numbers:
+                yield f"{path}:{number}: {label}; write a job, see {SERVICE}runtime/README.md"
+        elif not numbers:
+            yield f"{path}: the exception for {label} is unused; remove it from CALLBACK_EXCEPTIONS"
+
+
 def check_coroutines(path: str, text: str) -> Iterator[str]:
     if "co_await" not in text and "Async<" not in text:
         return
-    code = COMMENT_OR_LITERAL.sub(lambda found: re.sub(r"[^\n]", " ", found.group()), text)
+    code = code_of(text)
     for position, problem in coroutine_problems(code):
         number = code.count("\n", 0, position) + 1
         yield f"{path}:{number}: {problem}"

@@ -9,7 +9,7 @@ import re
 import sys
 import tempfile
 
-from coroutines import check_coroutines
+from coroutines import SERVICE, check_callbacks, check_coroutines
 
 # What a folder's files may include besides their own folder and the C++ and system libraries.
 # sdk stands on nothing; kernel and plugins on the sdk; a plugin on no other plugin; the CLI on the
@@ -241,7 +241,8 @@ def check(root):
         for rule in (lambda: check_includes(root, path, text), lambda: check_sizes(path, text),
                      lambda: check_order(root, path, text), lambda: check_layers(path, text),
                      lambda: check_resp_layers(path, text), lambda: check_interface_ids(path, text),
-                     lambda: check_calls(path, text), lambda: check_guard(path, text)):
+                     lambda: check_calls(path, text), lambda: check_guard(path, text),
+                     lambda: check_callbacks(path, text)):
             problems.extend(rule())
         if path != "tests/tidy/" + COROUTINE_BUGS:
             problems.extend(check_coroutines(path, text))
@@ -275,6 +276,15 @@ PLANTED = {
     "sdk/include/grey/glue/id.h": ('constexpr auto kId = "grey.x/1";\n', "an interface id outside"),
     "plugins/a/id.cc": ('auto* x = kv->query("private/1");\n', "an interface id outside"),
     "plugins/a/lambda.cc": ("auto f = []() -> Async<> { co_await g(); };\n", "outside a named function"),
+    SERVICE + "txn/delete.cc": ("void A::f() { delete this; }\n", "self-deletion; write a job"),
+    SERVICE + "txn/self.cc": ("std::unique_ptr<A> self(this);\n", "self-deletion; write a job"),
+    SERVICE + "txn/shared.cc": ("struct A : std::enable_shared_from_this<A> {};\n", "from_this; write a job"),
+    SERVICE + "txn/sink.cc": ("struct A : OperationSink {};\n", "OperationSink; write a job"),
+    SERVICE + "txn/scan.cc": ("class A : public B,\n  private ScanDone {};\n", "ScanDone class; write a job"),
+    SERVICE + "txn/call.cc": ("router->calls()->call(a, b);\n", "call or after; write a job"),
+    SERVICE + "txn/after.cc": ("calls->after(a, b);\n", "call or after; write a job"),
+    SERVICE + "access/key_requests.cc": ("loop->make_timer(this);\n", "make_timer; write a job"),
+    SERVICE + "cluster/genesis.cc": ("// make_timer\n", "is unused"),
     "plugins/a/guard.h": ("int x;\n", "no include guard"),
     "plugins/a/function.cc": ("int f(\n    int x) {\n" + "  x;\n" * 80 + "}\n", "a function of"),
     "tests/long.mjs": ("/** Why. */\nf();\n" * 501, "501 lines"),
