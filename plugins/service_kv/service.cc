@@ -25,6 +25,7 @@
 #include "recovery/recovery.h"
 #include "request/engine_flusher.h"
 #include "runtime/loops.h"
+#include "runtime/own_identity.h"
 #include "shard/value_record.h"
 #include "split/split_driver.h"
 #include "versioned/keyspace_admin.h"
@@ -200,9 +201,7 @@ void KvPlugin::make_components() {
 }
 
 void KvPlugin::make_access_components() {
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host()->identity(&identity);
+  const Identity identity = own_identity(host());
   was_member_ = identity.number != 0;
   Components& parts = *components_;
   AccessShared* access = gateway_.access();
@@ -261,9 +260,7 @@ void KvPlugin::make_instruments() {
 }
 
 void KvPlugin::joined(const GenesisRecord& record) {
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host()->identity(&identity);
+  const Identity identity = own_identity(host());
   rpc_->set_own_number(identity.number);
   if (!was_member_) rule_sync_->joined(record);
   control_->start(record, identity.number,

@@ -9,6 +9,7 @@
 #include "grey/common/text.h"
 #include "layout/access_rules.h"
 #include "runtime/loops.h"
+#include "runtime/own_identity.h"
 
 namespace grey::kv {
 namespace {
@@ -37,9 +38,7 @@ AuditLog::AuditLog(Host* host)
           "", nullptr, 0))),
       files_{AuditFile(host->files(), "service_kv/audit-actions.log"),
              AuditFile(host->files(), "service_kv/audit-denials.log")} {
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host->identity(&identity);
+  const Identity identity = own_identity(host);
   node_id_ = identity.node_id;
   stores_ = identity.level >= kAccessLevel && identity.number != 0;
 }

@@ -9,6 +9,7 @@
 #include "grey/glue/plugin.h"
 #include "grey/glue/string_buffer.h"
 #include "layout/placement.h"
+#include "runtime/own_identity.h"
 #include "shard/journal_records.h"
 
 namespace grey::kv {
@@ -31,13 +32,6 @@ constexpr uint64_t kPauseNs = 100'000'000;      // when all replicas have failed
 constexpr uint64_t kGiveUpNs = 15'000'000'000;
 // A longer wait for a retry means that the client was not reading, which does not count.
 constexpr uint64_t kRetryGapNs = 500'000'000;
-
-Identity identity_of_node(Host* host) {
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host->identity(&identity);
-  return identity;
-}
 
 }  // namespace
 
@@ -71,7 +65,7 @@ Async<> BackupJob::run(BackupRequest request) {
     if (own != shard.nodes.end()) std::rotate(shard.nodes.begin(), own, own + 1);
   }
   // Every data directory has the level before any node uses it. The control state here may lag.
-  if (!over() && identity_of_node(host_).level >= kTxnLevel) co_await list_txns();
+  if (!over() && own_identity(host_).level >= kTxnLevel) co_await list_txns();
   if (!over()) co_await write_file();
   backups_->lease(fence_, 0);
   co_await scope_.join();
@@ -243,7 +237,7 @@ void BackupJob::complete_heading() {
   assert(!(heading_.stale && heading_.link) && "a restore point is a cut");
   assert(!heading_.stale || heading_.stale->shards.size() == shards_.size());
   assert(!heading_.link || heading_.link->shards.size() == shards_.size());
-  const Identity identity = identity_of_node(host_);
+  const Identity identity = own_identity(host_);
   const ClusterSettings& settings = topology_->record.settings;
   heading_.id = fence_;
   heading_.cluster_id = topology_->record.cluster_id;

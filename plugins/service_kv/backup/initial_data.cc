@@ -9,6 +9,7 @@
 #include "layout/engine_owner.h"
 #include "layout/small_file.h"
 #include "runtime/engine_pages.h"
+#include "runtime/own_identity.h"
 #include "shard/arena.h"
 #include "shard/value_record.h"
 
@@ -35,9 +36,7 @@ Status add_rewrite(const ScanItem& item, uint64_t revision, Arena* arena,
 }  // namespace
 
 Status InitialData::check(ErrorText* error) {
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host_->identity(&identity);
+  const Identity identity = own_identity(host_);
   bool foreign = has_foreign_engine(host_);
   if (identity.number == 0) {
     RestoredFile file;

@@ -1,7 +1,6 @@
 #include "backup/stale_message.h"
 
-#include "grey/glue/wire.h"
-#include "layout/message.h"
+#include "layout/message_head.h"
 
 namespace grey::kv {
 namespace {
@@ -11,17 +10,12 @@ constexpr uint8_t kLineageFlag = 2;
 
 std::string write_stale_head(MessageType type, const FenceId& backup) {
   std::string out;
-  WireWriter writer(&out);
-  writer.number(static_cast<uint8_t>(type));
-  writer.number(kMessageVersion);
-  writer.raw(bytes_of(backup));
+  write_message(type, &out).raw(bytes_of(backup));
   return out;
 }
 
 WireReader read_stale_head(MessageType type, ByteView message, FenceId* backup) {
-  WireReader reader(message);
-  if (reader.number<uint8_t>() != static_cast<uint8_t>(type)) reader.spoil();
-  if (reader.number<uint8_t>() != kMessageVersion) reader.spoil();
+  WireReader reader = read_message(type, message);
   for (uint8_t& byte : *backup) byte = reader.number<uint8_t>();
   return reader;
 }

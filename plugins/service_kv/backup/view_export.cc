@@ -10,6 +10,7 @@
 #include "grey/backup/writer.h"
 #include "layout/placement.h"
 #include "runtime/loops.h"
+#include "runtime/own_identity.h"
 #include "shard/revision.h"
 
 namespace grey::kv {
@@ -44,9 +45,7 @@ struct CorruptCopies final : FileVisitor {
 backup::Heading export_heading(Router* router, uint32_t group, StorageView* view) {
   Host* host = router->host();
   const Topology& topology = *router->current_topology();
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host->identity(&identity);
+  const Identity identity = own_identity(host);
   backup::Heading heading;
   heading.id = new_fence_id(host->random());
   heading.cluster_id = topology.record.cluster_id;

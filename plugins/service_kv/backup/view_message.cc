@@ -2,26 +2,11 @@
 
 #include <algorithm>
 
-#include "grey/glue/wire.h"
-#include "layout/message.h"
+#include "layout/message_head.h"
 #include "shard/txn_steps.h"
 
 namespace grey::kv {
 namespace {
-
-WireWriter<> begin(MessageType type, std::string* out) {
-  WireWriter writer(out);
-  writer.number(static_cast<uint8_t>(type));
-  writer.number(kMessageVersion);
-  return writer;
-}
-
-WireReader read_behind(MessageType type, ByteView message) {
-  WireReader reader(message);
-  const bool known = reader.number<uint8_t>() == static_cast<uint8_t>(type);
-  if (reader.number<uint8_t>() != kMessageVersion || !known) reader.spoil();
-  return reader;
-}
 
 void read_fence(WireReader* reader, FenceId* out) {
   const ByteView bytes = reader->raw(out->size());
@@ -30,7 +15,7 @@ void read_fence(WireReader* reader, FenceId* out) {
 
 std::string encode_request(MessageType type, const ViewPageRequest& request) {
   std::string out;
-  auto writer = begin(type, &out);
+  auto writer = write_message(type, &out);
   writer.number(request.id);
   writer.raw(bytes_of(request.fence));
   writer.number(request.group);
@@ -49,7 +34,7 @@ std::string encode_request(MessageType type, const ViewPageRequest& request) {
 }
 
 bool decode_request(MessageType type, ByteView message, ViewPageRequest* out) {
-  WireReader reader = read_behind(type, message);
+  WireReader reader = read_message(type, message);
   out->id = reader.number<uint64_t>();
   read_fence(&reader, &out->fence);
   out->group = reader.number<uint32_t>();
@@ -96,7 +81,7 @@ bool decode_view_digest_request(ByteView message, InspectionRequest* out) {
 
 std::string encode_view_digest_reply(uint64_t id, const Inspection& inspection) {
   std::string out;
-  auto writer = begin(MessageType::view_digest_reply, &out);
+  auto writer = write_message(MessageType::view_digest_reply, &out);
   writer.number(id);
   writer.number(static_cast<uint8_t>(inspection.digest.status));
   writer.number(inspection.digest.items);
@@ -113,7 +98,7 @@ std::string encode_view_digest_reply(uint64_t id, const Inspection& inspection) 
 }
 
 bool decode_view_digest_reply(ByteView message, Inspection* out) {
-  WireReader reader = read_behind(MessageType::view_digest_reply, message);
+  WireReader reader = read_message(MessageType::view_digest_reply, message);
   reader.raw(sizeof(uint64_t));  // the call id
   *out = {};
   out->digest.status = static_cast<ViewPageStatus>(reader.number<uint8_t>());
@@ -135,7 +120,7 @@ bool decode_view_digest_reply(ByteView message, Inspection* out) {
 std::string encode_view_page_reply(uint64_t id, const ViewPage& page) {
   std::string out;
   out.reserve(page.part.size() + page.last.size() + 64);
-  auto writer = begin(MessageType::view_page_reply, &out);
+  auto writer = write_message(MessageType::view_page_reply, &out);
   writer.number(id);
   writer.number(static_cast<uint8_t>(page.status));
   writer.number(static_cast<uint8_t>(page.more));
@@ -145,7 +130,7 @@ std::string encode_view_page_reply(uint64_t id, const ViewPage& page) {
 }
 
 bool decode_view_page_reply(ByteView message, ViewPage* out) {
-  WireReader reader = read_behind(MessageType::view_page_reply, message);
+  WireReader reader = read_message(MessageType::view_page_reply, message);
   reader.raw(sizeof(uint64_t));  // the call id
   const auto status = reader.number<uint8_t>();
   const auto more = reader.number<uint8_t>();
@@ -161,14 +146,14 @@ bool decode_view_page_reply(ByteView message, ViewPage* out) {
 
 std::string encode_view_lease(const FenceId& fence, uint64_t duration_ns) {
   std::string out;
-  auto writer = begin(MessageType::view_lease, &out);
+  auto writer = write_message(MessageType::view_lease, &out);
   writer.raw(bytes_of(fence));
   writer.number(duration_ns);
   return out;
 }
 
 bool decode_view_lease(ByteView message, FenceId* fence, uint64_t* duration_ns) {
-  WireReader reader = read_behind(MessageType::view_lease, message);
+  WireReader reader = read_message(MessageType::view_lease, message);
   read_fence(&reader, fence);
   *duration_ns = reader.number<uint64_t>();
   return reader.done();

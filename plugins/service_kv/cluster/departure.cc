@@ -6,6 +6,7 @@
 
 #include "cluster/awaited_calls.h"
 #include "grey/glue/wire.h"
+#include "layout/message_head.h"
 #include "runtime/loops.h"
 
 namespace grey::kv {
@@ -182,9 +183,7 @@ void Departure::listen(PeerRpc* rpc) {
 }
 
 bool Departure::on_notice(const PeerMessage& message) {
-  WireReader reader(message.bytes);
-  reader.raw(1);
-  if (reader.number<uint8_t>() != kMessageVersion) return false;
+  WireReader reader = read_message(MessageType::departure_request, message.bytes);
   const PeerCaller caller{message.from, reader.number<uint64_t>()};
   if (!reader.done() || !message.info) return false;
   if (scope_.stopping()) return true;

@@ -9,6 +9,7 @@
 #include "grey/peer_directory.h"
 #include "grey/peers.h"
 #include "runtime/loops.h"
+#include "runtime/own_identity.h"
 
 namespace grey::kv {
 namespace {
@@ -96,9 +97,7 @@ ClusterView Gatherer::empty_view() const {
   // Of a cluster to which this node does not belong it would only tell what it cannot see.
   if (expelled_.empty()) view.topology = topology_;
   view.shards = topology_ ? topology_->shards() : yaml_.shards;
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host_->identity(&identity);
+  const Identity identity = own_identity(host_);
   view.version = identity.version;
   view.node_id = identity.node_id;
   view.rules_unconfirmed = rules_unconfirmed();
@@ -153,9 +152,7 @@ Async<ClusterView> Gatherer::ask_all() {
 
 // This node's own report, from all loops.
 Async<NodeReport> Gatherer::collect() {
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host_->identity(&identity);
+  const Identity identity = own_identity(host_);
   NodeReport report;
   report.number = topology_ ? topology_->own_number : 0;
   report.version = identity.version;
@@ -184,9 +181,7 @@ void Gatherer::fill_facts(NodeReport* report) {
                                       "cannot confirm the access rules with the control group, so "
                                       "writes and linearizable reads are refused"});
   }
-  Identity own{};
-  own.struct_size = sizeof(own);
-  host_->identity(&own);
+  const Identity own = own_identity(host_);
   report->level = own.level;
   report->highest_level = own.highest_level;
   if (shared_->membership_keys) {
@@ -243,9 +238,7 @@ void Gatherer::fill_members(ClusterView* view) {
   if (!view->topology) return;
   HealthVisitor health;
   if (membership_) membership_->visit(&health);
-  Identity own{};
-  own.struct_size = sizeof(own);
-  host_->identity(&own);
+  const Identity own = own_identity(host_);
   for (const Member* member : topology_->members) {
     MemberView& out = view->members[member->number];
     const bool self = member->number == topology_->own_number;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "grey/glue/ref.h"
+#include "runtime/own_identity.h"
 
 namespace grey::kv {
 
@@ -40,9 +41,7 @@ Status restore_genesis_record(Files* files, const Uuid& cluster_id, GenesisRecor
 }
 
 std::string how_to_get_record(Host* host) {
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host->identity(&identity);
+  const Identity identity = own_identity(host);
   const std::vector<std::string> peers = read_settings(host->config()).peers;
   if (identity.number > peers.size() && !peers.empty()) {
     return "empty the data directory; the node then rejoins as a new member and is rebuilt";

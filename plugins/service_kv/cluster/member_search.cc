@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "grey/peer_directory.h"
+#include "runtime/own_identity.h"
 
 namespace grey::kv {
 namespace {
@@ -86,9 +87,7 @@ void MemberSearch::look_for(const Member& member, Absent* absent) {
 // known to be is nobody else, unless addresses were exchanged.
 std::vector<std::string> MemberSearch::places_for(const Member& member,
                                                   const Absent& absent) const {
-  Identity own{};
-  own.struct_size = sizeof(own);
-  host_->identity(&own);
+  const Identity own = own_identity(host_);
   std::vector<std::string> out;
   for (size_t i = 0; i < places_.size(); ++i) {
     const std::string& place = places_[(member.number - 1 + i) % places_.size()];

@@ -210,7 +210,7 @@ Async<bool> Scheduler::plan(const ClusterView& view) {
   latest_ = std::make_unique<ScheduleView>(
       ScheduleView{look.state, look.seen, plan, std::exchange(write_failed_, false)});
   idle_looks_ = look.changes() ? 0 : idle_looks_ + 1;
-  if (!look.changes()) co_return moving&& idle_looks_ < kPatience;
+  if (!look.changes()) co_return idle_looks_ < kPatience && moving;
   for (const NewTarget& target : plan.targets) {
     log_line(shared_->host, LogLevel::info, group_name(target.group),
              ": new placement, generation ", target.target.generation, ": ", target.reason);

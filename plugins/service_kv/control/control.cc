@@ -14,6 +14,7 @@
 #include "layout/growth_marker.h"
 #include "layout/move_settings.h"
 #include "runtime/loops.h"
+#include "runtime/own_identity.h"
 
 namespace grey::kv {
 namespace {
@@ -83,9 +84,7 @@ void Control::start(const GenesisRecord& record, uint32_t own_number,
   for (const ClusterMember& member : record.members) {
     if (member.number != own_number) addresses_[member.number] = member.raft_address;
   }
-  Identity own{};
-  own.struct_size = sizeof(own);
-  host_->identity(&own);
+  const Identity own = own_identity(host_);
   ControlState initial = control_state_of(record, own.level);
   // Those of a backup, or of a control state that was lost.
   if (std::string rules = shared_->access_rules(); !rules.empty()) {

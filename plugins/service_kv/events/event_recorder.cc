@@ -7,6 +7,7 @@
 #include "events/control_events.h"
 #include "request/router.h"
 #include "runtime/loops.h"
+#include "runtime/own_identity.h"
 
 namespace grey::kv {
 namespace {
@@ -35,9 +36,7 @@ EventRecorder::EventRecorder(RouterShared* shared)
       shared_(shared),
       host_(shared->host),
       started_ms_(now_ms()) {
-  Identity own{};
-  own.struct_size = sizeof(own);
-  host_->identity(&own);
+  const Identity own = own_identity(host_);
   node_id_ = own.node_id;
   log_.add({started_ms_,
             "node_started",

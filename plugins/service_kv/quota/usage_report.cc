@@ -1,16 +1,13 @@
 #include "quota/usage_report.h"
 
-#include "grey/glue/wire.h"
-#include "layout/message.h"
+#include "layout/message_head.h"
 #include "quota/quota_limits.h"
 
 namespace grey::kv {
 
 std::string encode_usage_report(const UsageReport& report) {
   std::string message;
-  WireWriter writer(&message);
-  writer.number(static_cast<uint8_t>(MessageType::quota_usage));
-  writer.number(kMessageVersion);
+  WireWriter writer = write_message(MessageType::quota_usage, &message);
   writer.number(static_cast<uint32_t>(report.prefixes.size()));
   for (const std::string& prefix : report.prefixes) writer.text(prefix);
   writer.number(static_cast<uint32_t>(report.replicas.size()));
@@ -25,13 +22,9 @@ std::string encode_usage_report(const UsageReport& report) {
 
 bool decode_usage_report(ByteView message, UsageReport* out) {
   *out = {};
-  WireReader reader(message);
-  const auto type = static_cast<MessageType>(reader.number<uint8_t>());
-  const auto version = reader.number<uint8_t>();
+  WireReader reader = read_message(MessageType::quota_usage, message);
   const auto prefixes = reader.number<uint32_t>();
-  if (type != MessageType::quota_usage || version != kMessageVersion || prefixes > kMaxQuotas) {
-    return false;
-  }
+  if (!reader.ok() || prefixes > kMaxQuotas) return false;
   for (uint32_t i = 0; i < prefixes; ++i) out->prefixes.emplace_back(reader.text());
   const auto replicas = reader.number<uint32_t>();
   for (uint32_t i = 0; i < replicas && reader.ok(); ++i) {

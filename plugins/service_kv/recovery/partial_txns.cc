@@ -6,6 +6,7 @@
 #include "grey/backup/staleness.h"
 #include "layout/placement.h"
 #include "layout/recovery_reports.h"
+#include "runtime/own_identity.h"
 
 namespace grey::kv {
 namespace {
@@ -49,9 +50,7 @@ void PartialTxns::enqueue(const PartialTxn& txn) {
 }
 
 Async<> PartialTxns::write() {
-  Identity own{};
-  own.struct_size = sizeof(own);
-  host_->identity(&own);
+  const Identity own = own_identity(host_);
   const std::string node = own.node_id;
   while (!unwritten_.empty() && !scope_.stopping()) {
     const std::vector<PartialTxn> txns = unwritten_;

@@ -5,6 +5,7 @@
 #include "recovery/known_splits.h"
 #include "recovery/local_survey.h"
 #include "runtime/loops.h"
+#include "runtime/own_identity.h"
 
 namespace grey::kv {
 namespace {
@@ -20,10 +21,7 @@ Surveyor::Surveyor(Scope* scope, RouterShared* shared, Control* control)
 }
 
 uint32_t Surveyor::level() const {
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  shared_->host->identity(&identity);
-  return identity.level;
+  return own_identity(shared_->host).level;
 }
 
 Async<Survey> Surveyor::survey(RecoveryOrders orders) {

@@ -8,6 +8,7 @@
 #include "cluster/genesis_store.h"
 #include "grey/glue/finding.h"
 #include "layout/growth_marker.h"
+#include "runtime/own_identity.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "upkeep/log_replay.h"
 #include "upkeep/offline_engine.h"
@@ -47,10 +48,7 @@ constexpr char kShardMapLost[] =
     "keep a copy of the data directory and restore a backup";
 
 uint32_t level_of(Host* host) {
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host->identity(&identity);
-  return identity.level;
+  return own_identity(host).level;
 }
 
 // An engine cannot list its partitions, and deleted groups leave gaps in the numbers.

@@ -13,18 +13,12 @@
 #include "layout/engine_owner.h"
 #include "layout/growth_marker.h"
 #include "layout/placement.h"
+#include "runtime/own_identity.h"
 #include "upkeep/offline_engine.h"
 #include "upkeep/shard_names.h"
 
 namespace grey::kv {
 namespace {
-
-Identity identity_of(Host* host) {
-  Identity identity{};
-  identity.struct_size = sizeof(identity);
-  host->identity(&identity);
-  return identity;
-}
 
 // The record and its copy.
 struct BothRecords {
@@ -110,7 +104,7 @@ Status check_split_records(Host* host, Storage* storage, Examiner* examiner, Sha
 }  // namespace
 
 Status RecordUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
-  const Identity identity = identity_of(host_);
+  const Identity identity = own_identity(host_);
   const BothRecords found(host_->files());
   for (const Status& status : {found.first, found.copy}) {
     if (status.ok() || is_damage(status)) continue;
@@ -182,7 +176,7 @@ Status RecordUpkeep::check_restored(Examiner* examiner) {
 }
 
 Status RecordUpkeep::repair(Examiner* examiner, ErrorText* error) noexcept {
-  const Identity identity = identity_of(host_);
+  const Identity identity = own_identity(host_);
   if (identity.number == 0) return ok_status();
   const BothRecords found(host_->files());
   if (found.first.ok() && found.copy.ok()) return ok_status();
@@ -204,7 +198,7 @@ Status RecordUpkeep::compare_shards(const GenesisRecord& record, const ShardMap&
   if (!log) return ok_status();
   std::vector<uint32_t> behind;
   std::vector<uint32_t> ahead;
-  for (const uint32_t group : groups_to_check(map, log, identity_of(host_).level)) {
+  for (const uint32_t group : groups_to_check(map, log, own_identity(host_).level)) {
     PartitionState state{};
     state.struct_size = sizeof(state);
     ByteView label{nullptr, 0};
