@@ -3,6 +3,7 @@
 import json
 import os
 import resource
+import socket
 import stat
 import subprocess
 import tempfile
@@ -128,6 +129,12 @@ class StatusTest(CertsTest):
         result = run("certs", "status")
         self.assertEqual(result.returncode, 1)
         self.assertIn("/nonexistent", result.stderr)
+
+    def test_uses_the_endpoints_of_the_environment(self):
+        with socket.socket() as closed:
+            closed.bind(("127.0.0.1", 0))
+            endpoint = "127.0.0.1:%d" % closed.getsockname()[1]
+            self.assertIn(endpoint, run("certs", "status", env={"GREY_ENDPOINTS": endpoint}).stderr)
 
 
 if __name__ == "__main__":

@@ -36,7 +36,7 @@ int certs_status(Context& context) {
     const std::string path = context.config_path();
     const auto config = read_node_config(path, [&](const char* n) { return context.variable(n); });
     const bool has_files = config && !config->cert_file.empty();
-    if (!has_files && context.all("endpoint").empty()) {
+    if (!has_files && context.all("endpoint").empty() && !context.variable("GREY_ENDPOINTS")) {
       throw Failure(
           kFailed,
           "'" + escape_for_display(path) + "' " +
