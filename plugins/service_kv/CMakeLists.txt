@@ -8,7 +8,7 @@ find_package(Boost 1.81 REQUIRED COMPONENTS json)
 find_package(OpenSSL 3.0 REQUIRED)
 
 # Each element lists the modules that form one translation unit in a unity build.
-set(batches "layout,runtime,shard" "request" "txn,lease,watch,access"
+set(batches "layout,runtime,shard" "request" "txn,txn/combine,lease,watch,access"
             "control,split,sampling,diagnostics,quota,events"
             "backup,upkeep,recovery" "cluster,." "reserved,versioned,shard/versioned")
 set(sources "")
@@ -47,7 +47,7 @@ set(keyspace_tests ${tests})
 list(FILTER keyspace_tests INCLUDE REGEX "(reserved|versioned)/|^access/(admission|repository_access)_")
 list(REMOVE_ITEM tests ${keyspace_tests})
 set(shard_tests ${tests})
-list(FILTER shard_tests INCLUDE REGEX "^(layout|shard)/")
+list(FILTER shard_tests INCLUDE REGEX "^(layout|shard|txn)/")
 list(REMOVE_ITEM tests ${shard_tests})
 grey_add_test(service_kv_shard_test SOURCES ${shard_tests} LIBRARIES service_kv_testing LABELS unit quick)
 grey_add_test(service_kv_keyspace_test SOURCES ${keyspace_tests} LIBRARIES service_kv_testing LABELS unit quick)

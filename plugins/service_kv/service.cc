@@ -28,6 +28,7 @@
 #include "runtime/own_identity.h"
 #include "shard/value_record.h"
 #include "split/split_driver.h"
+#include "txn/combine/combiner.h"
 #include "versioned/keyspace_admin.h"
 #include "versioned/keyspace_janitor.h"
 #include "versioned/port_admin.h"
@@ -119,6 +120,7 @@ Status KvPlugin::start(ErrorText* error) noexcept {
     shared_.lease_limits.push_back(
         std::make_shared<LeaseLimit>(shared_.routers.back().get(), shared_.max_leases));
   }
+  make_combiners(&shared_);
   history_limit_.configure(config->size_bytes("keyspace_history", 0));
   const ServiceParts parts{&shared_,     &backups_,       &operations_,     &stopping_,
                            &quota_gate_, &history_limit_, &backup_registry_};

@@ -4,3 +4,4 @@ grey_add_harness_test(aged_sample aged_test.py SLOTS 2 LABELS cluster long-sampl
        Returns.test_a_wiped_node_is_let_in_again Backups.test_onto_another_number_of_nodes)
 grey_add_harness_test(aged_coordination coordination_test.py SLOTS 2 LABELS cluster long-sample
   ARGS Coordination.test_rocksdb)
+grey_add_harness_test(hot_keys hot_key_test.py LABELS cluster)

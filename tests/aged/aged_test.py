@@ -19,6 +19,7 @@ import returns_test  # noqa: E402
 from aged_cluster import AgedCluster  # noqa: E402
 from feature_load import FeatureLoad  # noqa: E402
 from harness import Client, ClusterTest, Settings, main, run_greyd, wait_until  # noqa: E402
+from hot_key_load import HotKeyLoad  # noqa: E402
 from keyspace_load import AgedEtcdCluster, KeyspaceLoad  # noqa: E402
 from members_test import greyctl  # noqa: E402
 from workload import InsertLoad, check_kept  # noqa: E402
@@ -165,8 +166,13 @@ class ReleaseUpgrade(Aged, lost_history_test.HistoryTest):
             features.finish()
 
     def upgrade_from_level_4(self, cluster):
-        with KeyspaceLoad(cluster) as keyspace:
-            self.upgrade_from_level_3(cluster, keyspace.check_progress)
+        def check():
+            keyspace.check_progress()
+            hot_keys.check_progress()
+
+        with KeyspaceLoad(cluster) as keyspace, HotKeyLoad(cluster.nodes) as hot_keys:
+            self.upgrade_from_level_3(cluster, check)
+            hot_keys.finish()
             keyspace.finish()
         for node in cluster.nodes:
             version = node.document("/v1/version")

@@ -152,6 +152,13 @@ foreach(mutant shared_locks_let_writes_pass read_without_second_look forget_at_o
     time_goes_on_under_locks locks_join_overdue_keys)
   grey_add_txn_mutant_test(${mutant} both leases "not serializable")
 endforeach()
+foreach(mutant members_miss_earlier_writes aborted_member_writes batch_repeats_serials batch_forgets_sessions
+    batch_commits_unstaged member_in_doubt_runs_again)
+  grey_add_txn_mutant_test(${mutant} both general "not serializable")
+endforeach()
+foreach(mutant members_share_a_revision revisions_precede_the_hold)
+  grey_add_mutant_test(${mutant} --seeds 1..200 --nodes both --target kv --clients combined --expect "revision")
+endforeach()
 grey_add_txn_mutant_test(foretell_ignores_locks both puts "not serializable")
 grey_add_txn_mutant_test(no_forgotten_floor 5 outages "not serializable")
 grey_add_txn_mutant_test(id_without_nonce both general "prepared twice")

@@ -35,6 +35,8 @@ std::string BankWorkload::key_of(size_t account) const {
 
 void BankWorkload::step() {
   const uint64_t dice = random_.below(100);
+  // A burst makes transfers share commits.
+  for (int more = dice < 6 ? 12 : 0; more > 0; --more) transfer();
   if (dice < 60) return transfer();
   if (dice < 64) return check_backup();
   read_balances([](const Balances&) {});

@@ -1,6 +1,7 @@
 #include "change_observer.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "grey/common/keyspace_names.h"
@@ -149,16 +150,37 @@ void ChangeObserver::record(uint32_t shard, const CommittedEntry& entry,
     for (const kv::KeyClaim& claim : kv::claims_of(part.program)) {
       if (effect.took_lock && claim.exclusive) prepared_[std::string(claim.key)] = current;
     }
+    if (effect.took_lock && part.role == kv::PartRole::stage) {
+      note_members(*replay_of(shard + 1)->txns().open_lock(part.id));
+    }
   }
   const bool resolves = kv::has_type(command, kv::CommandType::resolve);
   const bool swept = kv::has_type(command, kv::CommandType::sweep);
+  std::map<std::string, size_t> turns;
   for (const KeyUpdate& update : effect.updates) {
     if (is_keyspace_key(update.key)) continue;
     const Prepared& source = resolves ? prepared_[update.key] : current;
     const WatchEvent event{.key = update.key, .revision = effect.revision};
-    append_events(update, swept, source.time,
-                  {event, shard, entry.index, source.txn, cluster_->world().now_ns()});
+    Change change{event, shard, entry.index, source.txn, cluster_->world().now_ns()};
+    const size_t turn = resolves ? turns[update.key]++ : 0;
+    if (turn < source.members.size())
+      std::tie(change.txn, change.event.revision) = source.members[turn];
+    append_events(update, swept, turn == 0 ? source.time : 0, std::move(change));
     if (on_update) on_update(update, swept);
+  }
+}
+
+void ChangeObserver::note_members(const kv::Lock& lock) {
+  auto write = lock.writes.front().begin();
+  uint64_t previous = 0;
+  for (const kv::LockMember& member : lock.members) {
+    if (member.revision <= std::exchange(previous, member.revision)) {
+      cluster_->fail("the members of a batch share a revision");
+    }
+    for (uint32_t i = 0; i < member.writes; ++i, ++write) {
+      prepared_[std::string(write->key)].members.emplace_back(
+          member.id.text() + "-" + std::to_string(member.id.nonce), member.revision);
+    }
   }
 }
 

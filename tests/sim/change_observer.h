@@ -54,6 +54,8 @@ class ChangeObserver {
   struct Prepared {
     std::string txn;
     uint64_t time = 0;
+    // Of a batch: the transaction and revision of each write to the key.
+    std::vector<std::pair<std::string, uint64_t>> members = {};
   };
 
   struct Shard {
@@ -67,6 +69,7 @@ class ChangeObserver {
   const ShardReplay* replay_of(uint32_t group) const;
   void applying(uint32_t shard, const CommittedEntry& entry);
   void record(uint32_t shard, const CommittedEntry& entry, const EntryEffect& effect);
+  void note_members(const kv::Lock& lock);
   // `change` has all but the event's type, key and content.
   void append_events(const KeyUpdate& update, bool swept, uint64_t time, Change change);
 

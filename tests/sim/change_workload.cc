@@ -86,6 +86,13 @@ TxnCall::Operation ChangeWorkload::choose_operation(const std::string& key, cons
 }
 
 void ChangeWorkload::write() {
+  // A burst on three keys makes transactions share commits.
+  for (int more = random_.chance(2) ? 12 : 0; more > 0; --more) {
+    TxnCall hot;
+    for (const char* key : {"a/1", "a/2", "b:1"})
+      hot.then.push_back(choose_operation(key, kNoLease));
+    send(hot, kNoLease);
+  }
   TxnCall call;
   if (random_.chance(45)) {
     call.api = TxnCall::Api::plain;

@@ -80,6 +80,14 @@ SERVICE_MUTANTS = {
         " router_->calls()->now_ns() < job_->settings.deadline_ns) {"
         " Async<> again = prepare(part, encode_txn_part(part_for(part, CommandType::prepare)));"
         " co_await again; co_return; } OLD"),
+    "members_miss_earlier_writes": ("txn/combine/batch.cc", "key.state = std::move(after);", "if (!BUG) OLD"),
+    "aborted_member_writes": ("txn/combine/batch.cc", "effect.writes.clear();", "{ if (!BUG) OLD }"),
+    "batch_repeats_serials": ("txn/combine/batch.cc", "held.fresh[i] &&", "(BUG || held.fresh[i]) &&"),
+    "batch_forgets_sessions": ("shard/batch_steps.cc", "if (writes.empty())", "if (BUG || writes.empty())"),
+    "batch_commits_unstaged": ("txn/combine/batch_commit.cc", "is_staged &&", "(BUG || is_staged) &&"),
+    "member_in_doubt_runs_again": ("txn/combine/member.cc", "may_be_applied &&", "!BUG && OLD"),
+    "members_share_a_revision": ("txn/combine/batch.cc", "shard.revisions.pop_back();", "if (!BUG) OLD"),
+    "revisions_precede_the_hold": ("txn/combine/batch_commit.cc", "revision > held->revision", "BUG || OLD"),
     "time_goes_on_under_locks": (
         "shard/txn_handler.cc", "lock.time = context.clock->now();",
         "OLD if (BUG) lock.time = ~ShardTime{0};"),

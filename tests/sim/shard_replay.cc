@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <cstring>
+#include <map>
 #include <utility>
 
 #include "shard/command_type.h"
@@ -64,6 +65,7 @@ class ShardReplay::Replica final : private kv::MachineObserver, private Completi
     loop_.run_tasks();
     if (kv::has_type(view_of(entry.payload), kv::CommandType::split)) effect_.updates.clear();
     for (KeyUpdate& update : effect_.updates) update.time = time();
+    if (kv::has_type(view_of(entry.payload), kv::CommandType::resolve)) chain_updates();
     effect_.revision = machine_.position();
     return std::exchange(effect_, {});
   }
@@ -74,6 +76,15 @@ class ShardReplay::Replica final : private kv::MachineObserver, private Completi
   const EnginePartition::Records& records() { return engine_.records(kReplayPartition); }
 
  private:
+  // The members of a batch write a key one after the other.
+  void chain_updates() {
+    std::map<std::string, const KeyUpdate*> latest;
+    for (KeyUpdate& update : effect_.updates) {
+      const KeyUpdate* earlier = std::exchange(latest[update.key], &update);
+      if (earlier) update.before = earlier->after;
+    }
+  }
+
   void note(const WriteOp& operation) {
     const std::string key = string_of(operation.key);
     const bool puts = operation.kind == WriteKind::put;

@@ -37,6 +37,7 @@ void TxnObserver::applying(uint32_t machine, uint32_t group, const CommittedEntr
     return;
   }
   report(TxnStep::prepare, part.id);
+  if (part.role == kv::PartRole::stage) return;
   if (truth_ && truth_->was_refused(group, entry.index)) return;
   if (prepares_.try_emplace({group, part.id}, entry.index).first->second != entry.index) {
     cluster_->fail("prepared twice: transaction " + part.id.text() + " in group " +

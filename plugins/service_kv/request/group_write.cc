@@ -5,6 +5,7 @@
 
 #include "grey/glue/mark.h"
 #include "request/group_route.h"
+#include "request/txn_shared.h"
 #include "shard/txn_steps.h"
 
 namespace grey::kv {
@@ -26,6 +27,11 @@ void GroupRoute::pump_writes() {
                               : earlier != blocked.end() ? earlier->second
                                                          : dispatch(operation);
     if (reason == WaitReason::none) continue;
+    // The transaction may not need this shard, and can commit without a combiner.
+    if (reason != WaitReason::backup && is_member_request(operation->payload.view())) {
+      complete(operation, KvCode::read_only);
+      continue;
+    }
     if (operation->order_key() != 0) blocked.try_emplace(operation->order_key(), reason);
     operation->timeline.wait(reason, host_->loop()->now_ns());
     waiting_writes_.push_back(operation);
@@ -45,6 +51,12 @@ WaitReason GroupRoute::write_here(Operation* operation) {
   if (!replica_.health().can_apply(operation->payload.view())) {
     operation->message = kUnreadableMessage;
     complete(operation, KvCode::read_only);
+    return WaitReason::none;
+  }
+  if (is_member_request(operation->payload.view())) {
+    operation->state = OperationState::proposed;
+    operation->timeline.enter(Phase::locks, host_->loop()->now_ns());
+    host_->txn_shared()->combiners[host_->loop()->index()](operation);
     return WaitReason::none;
   }
   if (operation->kind != OperationKind::fence) return propose(operation);

@@ -24,6 +24,8 @@ std::unique_ptr<WriteClaims> write_claims_of(const Operation& operation) {
     claims->age = part.age;
     claims->takes_locks = part.type == CommandType::prepare;
     claims->holds_locks = part.holds_locks;
+    claims->is_combinable = part.role == PartRole::combinable;
+    claims->is_batch = part.role == PartRole::hold;
   } else if (has_type(command, CommandType::resolve) && decode_txn_list(command, &list).ok()) {
     for (const Resolution& resolution : list.items) claims->resolves.push_back(resolution.id);
   }
@@ -53,7 +55,8 @@ LockAdmission LockQueue::admit(Operation* operation, const TxnTable& table, uint
 LockAdmission LockQueue::check(const WriteClaims& claims, const TxnTable& table) {
   LockAdmission admission = LockAdmission::proceed;
   const auto yield_to = [&](const Claimant& other) {
-    const bool dies = claims.holds_locks && !claims.is_older_than(other);
+    const bool dies = (claims.holds_locks && !claims.is_older_than(other)) ||
+                      (claims.is_combinable && other.is_batch);
     admission = std::max(admission, dies ? LockAdmission::refuse : LockAdmission::wait);
   };
   for (const KeyClaim& key : claims.keys) {
@@ -66,10 +69,28 @@ LockAdmission LockQueue::check(const WriteClaims& claims, const TxnTable& table)
     if (!claims.takes_locks) continue;
     // Otherwise overlapping shared locks could starve a writer.
     waiting_.for_each_conflict(key, [&](const WriteClaims& waiter) {
-      if (waiter.is_older_than(claims)) yield_to(waiter);
+      if (!waiter.is_older_than(claims)) return;
+      if (claims.is_combinable && waiter.takes_locks) {
+        admission = LockAdmission::refuse;
+      } else if (claims.is_batch && !waiter.takes_locks && !is_blocked(waiter, table)) {
+        admission = std::max(admission, LockAdmission::wait);  // the waiter is about to pass
+      } else {
+        yield_to(waiter);
+      }
     });
   }
   return admission;
+}
+
+bool LockQueue::is_blocked(const WriteClaims& claims, const TxnTable& table) const {
+  bool blocked = false;
+  for (const KeyClaim& key : claims.keys) {
+    table.keys.for_each_conflict(key, [&](const Lock& lock) {
+      blocked = blocked || !(lock.released || resolving_.contains(lock.id));
+    });
+    proposed_.for_each_conflict(key, [&](const WriteClaims&) { blocked = true; });
+  }
+  return blocked;
 }
 
 void LockQueue::proposed(Operation* operation) {

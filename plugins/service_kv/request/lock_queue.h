@@ -4,6 +4,9 @@
 // A write that holds no locks elsewhere waits for its keys. One that does waits only for younger
 // transactions and is refused by older ones (wait-die), so there is no deadlock, and a
 // transaction that keeps its age over its attempts is eventually the oldest.
+//
+// A transaction that could share a commit is also refused by a batch or a queue, so that it turns
+// to a combiner.
 #ifndef GREY_SERVICE_KV_LOCK_QUEUE_H_
 #define GREY_SERVICE_KV_LOCK_QUEUE_H_
 
@@ -41,6 +44,7 @@ class LockQueue {
 
  private:
   LockAdmission check(const WriteClaims& claims, const TxnTable& table);
+  bool is_blocked(const WriteClaims& claims, const TxnTable& table) const;
   void unregister(WriteClaims* claims);
 
   const std::function<uint64_t()> current_age_;

@@ -16,8 +16,10 @@ struct LockQueueTest : ::testing::Test {
     made.payload = std::move(command);
     return &made;
   }
-  Operation* prepare(uint64_t age, TxnVerb verb, bool holds_locks) {
+  Operation* prepare(uint64_t age, TxnVerb verb, bool holds_locks,
+                     PartRole role = PartRole::plain) {
     TxnPart part;
+    part.role = role;
     part.type = CommandType::prepare;
     part.id = {1, 1, age};
     part.age = age;
@@ -79,6 +81,22 @@ TEST_F(LockQueueTest, ReadersDoNotStarveAWriteWhichIsRefusedBeforeItsDeadline) {
   EXPECT_EQ(admit(prepare(4, TxnVerb::get, true)), LockAdmission::proceed) << "it is older";
   EXPECT_EQ(admit(write, write->deadline_ns - 100'000'000), LockAdmission::refuse);
   EXPECT_EQ(admit(prepare(8, TxnVerb::get, true)), LockAdmission::proceed);
+}
+
+TEST_F(LockQueueTest, ACombinableTransactionJoinsNoQueue) {
+  hold(5, true);
+  EXPECT_EQ(admit(prepare(6, TxnVerb::put, false, PartRole::combinable)), LockAdmission::wait);
+  EXPECT_EQ(admit(prepare(7, TxnVerb::put, false, PartRole::combinable)), LockAdmission::refuse);
+  EXPECT_EQ(admit(prepare(8, TxnVerb::put, false)), LockAdmission::wait);
+}
+
+TEST_F(LockQueueTest, ABatchLetsAnOlderWritePassInsteadOfRestarting) {
+  hold(9, true);
+  ASSERT_EQ(admit(put()), LockAdmission::wait);
+  Operation* batch = prepare(7, TxnVerb::put, true, PartRole::hold);
+  EXPECT_EQ(admit(batch), LockAdmission::refuse) << "waiting for a blocked write could deadlock";
+  table.erase_lock({1, 1, 9});
+  EXPECT_EQ(admit(batch), LockAdmission::wait);
 }
 
 }  // namespace

@@ -83,7 +83,8 @@ bool validate_txn_step(Operation* operation, const ShardMap& map) {
   const auto is_shard = [](uint32_t group) { return group != kControlGroup && group < kMaxGroups; };
   TxnPart part;
   return decode_txn_part(payload, &part).ok() &&
-         group_owns_keys(part.program, operation->group, map) && is_shard(part.home) &&
+         (part.role == PartRole::member || group_owns_keys(part.program, operation->group, map)) &&
+         is_shard(part.home) &&
          std::ranges::all_of(part.participants, is_shard, &Participant::group);
 }
 

@@ -27,7 +27,8 @@ struct WriteClaims : Claimant {
   enum class Place { none, waiting, proposed };
 
   bool takes_locks = false;
-  bool holds_locks = false;  // in other shards
+  bool holds_locks = false;    // in other shards
+  bool is_combinable = false;  // see PartRole
   std::vector<TxnId> resolves;
   Place place = Place::none;
   uint64_t give_up_ns = 0;  // when it stops waiting for locks; 0: it has not waited

@@ -12,6 +12,8 @@ void TxnShared::start(Host* host) {
   };
   commits = make(MetricKind::counter, "grey_txn_cross_shard_commits_total",
                  "Cross-shard transactions that this node coordinated to their commit.");
+  combined = make(MetricKind::counter, "grey_txn_combined_total",
+                  "Conflicting transactions that this node committed together with others.");
   conflicts = make(MetricKind::counter, "grey_txn_conflicts_total",
                    "Transaction attempts that this node restarted, mostly because of a lock.");
   abandoned = make(MetricKind::counter, "grey_txn_abandoned_total",

@@ -5,7 +5,9 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "grey/glue/ref.h"
 #include "grey/host.h"
@@ -13,6 +15,9 @@
 #include "shard/txn_id.h"
 
 namespace grey::kv {
+
+class HotKeys;
+struct Operation;
 
 // A transaction that was open during a recovery from a lost quorum. Some of its shards may have
 // its writes and others not.
@@ -36,7 +41,11 @@ class TxnShared {
   bool is_of_this_process(const TxnId& id) const { return id.nonce == nonce_; }
 
   std::function<void(const PartialTxn&)> report_partial;
+  // By loop. Each takes a PartRole::member request, and resolves it as a group does a proposal.
+  std::vector<std::function<void(Operation*)>> combiners;
+  std::shared_ptr<HotKeys> hot_keys;
   Ref<Instrument> commits;
+  Ref<Instrument> combined;
   Ref<Instrument> conflicts;
   Ref<Instrument> abandoned;
   Ref<Instrument> locks;

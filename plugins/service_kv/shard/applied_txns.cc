@@ -135,7 +135,7 @@ bool AppliedTxns::is_full() const {
 }
 
 void AppliedTxns::add_lock(const Lock& lock) {
-  // No coordinator repeats an id, but the result must not depend on where batches end.
+  // Staging replaces a lock with one of the same id.
   if (std::erase(released_, lock.id) != 0) table_.erase_lock(lock.id);
   assert(!table_.locks.contains(lock.id) && "a transaction has one lock per shard");
   [[maybe_unused]] const Status status = table_.add_lock(lock.id, encode_lock(lock));
@@ -144,6 +144,7 @@ void AppliedTxns::add_lock(const Lock& lock) {
   added.since_ns = engine_->loop()->now_ns();
   added.current_at_ns = observer_->current_at_ns();
   added.stored = false;
+  added.skipped_timer = lock.skipped_timer;
   open_bytes_ += added.record.size();
   added_bytes_ += added.record.size();
   added_.push_back(lock.id);

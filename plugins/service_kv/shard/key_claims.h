@@ -16,6 +16,8 @@ namespace grey::kv {
 struct KeyClaim {
   std::string_view key;
   bool exclusive = false;  // either branch may write it; otherwise it is only read or compared
+
+  bool operator==(const KeyClaim&) const = default;
 };
 
 // One for each key, in key order. The keys are borrowed from the program.
@@ -25,6 +27,7 @@ struct Claimant {
   TxnId id;
   uint64_t age = 0;
   std::vector<KeyClaim> keys;
+  bool is_batch = false;  // of transactions that share a commit
 
   bool is_older_than(const Claimant& other) const {
     return std::tie(age, id.node) < std::tie(other.age, other.id.node);

@@ -1,6 +1,7 @@
 #include "shard/sessions.h"
 
 #include <algorithm>
+#include <map>
 #include <vector>
 
 #include "grey/glue/mark.h"
@@ -87,6 +88,48 @@ Status Sessions::run_once(const CommandSession& tag, const CommittedEntry& entry
   }
   store(tag.client, &client);
   return status;
+}
+
+Status Sessions::is_fresh(const CommandSession& tag, bool* fresh) {
+  Client client;
+  Status status = find(tag.client, &client);
+  if (status.ok() && client.generation == 0) status = admit(tag, &client);
+  if (table_.clock_ms - client.record.active_ms >= tag.retention_ms)
+    client.record.forget_outcomes();
+  const SessionOutcome* known = nullptr;
+  *fresh = client.record.judge(tag.serial, tag.fingerprint, &known) == SessionVerdict::fresh;
+  return status;
+}
+
+// A serial that has left the window since is_fresh() stays refused, so it needs no record.
+Status Sessions::remember_all(const std::vector<SessionWrite>& writes, uint64_t timestamp_ms) {
+  std::map<ClientId, Client> clients;
+  Reads reads;
+  for (const SessionWrite& write : writes) {
+    const auto [entry, is_new] = clients.try_emplace(write.tag.client);
+    if (!is_new) continue;
+    Client* client = &entry->second;
+    const Status status = find(write.tag.client, client);
+    reads.add(status.ok() && client->generation == 0 ? admit(write.tag, client) : status);
+  }
+  if (!reads.status().ok()) return reads.status();
+  for (const auto& [tag, outcome] : writes) {
+    table_.use(timestamp_ms, tag.retention_ms);
+    SessionRecord& record = clients.at(tag.client).record;
+    const SessionOutcome* known = nullptr;
+    if (record.judge(tag.serial, tag.fingerprint, &known) == SessionVerdict::fresh)
+      record.remember(outcome);
+  }
+  std::map<std::string, std::string> buckets;  // new clients may share one
+  for (auto& [id, client] : clients) {
+    if (!client.names_key.empty()) {
+      std::string& names = buckets[client.names_key];
+      if (!names.empty()) client.names = add_name(names, session_name(id).name);
+      names = client.names;
+    }
+    store(id, &client);
+  }
+  return ok_status();
 }
 
 Status Sessions::find(const ClientId& id, Client* out) {

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "shard/apply_batch.h"
 #include "shard/command.h"
@@ -24,6 +25,12 @@ struct EntryOutcome {
   uint32_t wanted_allowance = 0;  // in bytes, with kOverAllowance
 };
 
+// A write that took effect without Sessions::run_once().
+struct SessionWrite {
+  CommandSession tag;
+  SessionOutcome outcome;
+};
+
 // On the group's loop. Methods that return a status may return would_block, as
 // ApplyBatch::lookup() does.
 class Sessions : public MachinePart {
@@ -40,6 +47,10 @@ class Sessions : public MachinePart {
   // is not remembered, so that the client can retry with the same serial.
   Status run_once(const CommandSession& tag, const CommittedEntry& entry,
                   const std::function<Status()>& execute, EntryOutcome* outcome);
+  // Whether run_once() would execute the write. Changes nothing.
+  Status is_fresh(const CommandSession& tag, bool* fresh);
+  // Remembers all of them, or none if it returns would_block. At most once per entry.
+  Status remember_all(const std::vector<SessionWrite>& writes, uint64_t timestamp_ms);
   const SessionTable& table() const { return table_; }
   // In the child of a split, which has the records of its parent's table.
   void adopt(const SessionTable& table) {

@@ -289,15 +289,12 @@ std::string TxnEvaluation::version_of(const Key& key) const {
   return version;
 }
 
-TxnOutcome TxnEvaluation::get_version(const Key& key, const AppliedClock& clock) {
+TxnOutcome TxnEvaluation::get_version(const Key& key) {
   const StoredKey& stored = key.stored;
   TxnOutcome outcome{stored.exists ? KvCode::ok : KvCode::not_found, stored.revision,
                      view_of(made_.emplace_front(version_of(key)))};
   outcome.ttl_ms = lease_ttl_ms(stored.lease);
-  if (stored.exists && stored.timer != 0) {
-    outcome.expires = stored.timer;
-    outcome.ttl_ms = clock.time_left_ms(stored.timer);
-  }
+  if (stored.exists) outcome.expires = stored.timer;
   return outcome;
 }
 
@@ -311,25 +308,34 @@ bool TxnEvaluation::compares_hold() const {
 }
 
 BranchEffect TxnEvaluation::run(Branch branch, uint64_t revision, const AppliedClock& clock) {
+  BranchEffect effect = run_at(branch, revision, clock.now());
+  for (TxnOutcome& outcome : effect.outcomes) {
+    if (outcome.expires != 0) outcome.ttl_ms = clock.time_left_ms(outcome.expires);
+  }
+  return effect;
+}
+
+BranchEffect TxnEvaluation::run_at(Branch branch, uint64_t revision, ShardTime now) {
   BranchEffect effect;
   std::map<std::string_view, Slot> slots;
-  TxnRun run(revision, clock.now(), result_bytes_, &made_);
+  TxnRun run(revision, now, result_bytes_, &made_);
   const auto& operations = branch == Branch::then ? program_->then : program_->otherwise;
   for (const TxnOperation& operation : operations) {
     const std::string_view key = text_of(operation.key);
     if (operation.gets_version) {
-      effect.outcomes.push_back(get_version(keys_.at(key), clock));
+      effect.outcomes.push_back(get_version(keys_.at(key)));
       continue;
     }
     Slot& slot = slots.try_emplace(key, keys_.at(key).stored).first->second;
     TxnOutcome outcome{KvCode::condition_failed, slot.revision};
     if (operation.lease == kNoLease || leases_alive_.at(operation.lease)) {
-      outcome = run.perform(operation, clock.expiry_of(operation.ttl_ms), &slot);
+      const ShardTime expires = operation.ttl_ms == 0 ? 0 : now + std::min(operation.ttl_ms, ~now);
+      outcome = run.perform(operation, expires, &slot);
     }
     if (outcome.code == KvCode::ok) outcome.ttl_ms = lease_ttl_ms(slot.lease);
     if (outcome.code == KvCode::ok && slot.expires != 0) {
       outcome.expires = slot.expires;
-      outcome.ttl_ms = clock.time_left_ms(slot.expires);
+      outcome.ttl_ms = slot.expires > now ? slot.expires - now : 1;
     }
     effect.fails = effect.fails || is_failure(operation.verb, outcome.code);
     effect.outcomes.push_back(outcome);

@@ -36,6 +36,11 @@ class TxnEvaluation {
   void skip_needless_reads() { reads_all_ = false; }
   // Call it first, and again after would_block.
   Status read(UserKeys* keys);
+  // Instead of read(), for a program without versions and leases. `state_of(key)` is a StoredKey.
+  template <typename StateOf>
+  void assume(const StateOf& state_of) {
+    for (auto& [name, key] : keys_) key.stored = state_of(name);
+  }
   // A get asks for the version of a missing key, and the shard does not track erases. It must not
   // run before tracking_began().
   bool needs_erase_tracking() const;
@@ -48,6 +53,8 @@ class TxnEvaluation {
   bool compares_hold() const;
   // `revision` is given to the values that it writes.
   BranchEffect run(Branch branch, uint64_t revision, const AppliedClock& clock);
+  // The same without a replica, at the shard time `now`.
+  BranchEffect run_at(Branch branch, uint64_t revision, ShardTime now);
 
   // After read(): the whole size of all stored values.
   uint64_t stored_bytes() const;
@@ -72,7 +79,7 @@ class TxnEvaluation {
   };
 
   std::string version_of(const Key& key) const;
-  TxnOutcome get_version(const Key& key, const AppliedClock& clock);
+  TxnOutcome get_version(const Key& key);
 
   const Txn* const program_;
   const uint64_t result_bytes_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
+#include "shard/batch_steps.h"
 #include "shard/txn_evaluation.h"
 #include "shard/txn_steps.h"
 
@@ -177,6 +178,7 @@ void write_prepared(const ApplyContext& context, const Lock& lock, Branch branch
     write.record->lease = kNoLease;
     write.record->expires_ms = context.clock->now();
   }
+  if (lock.is_batch) return write_members(context, lock, writes);
   write_all(context, writes);
   context.history->end_change_set({lock.shards, lock.id});
 }
@@ -208,6 +210,8 @@ Status apply_prepare(const ApplyContext& context) {
   if (!status.ok()) return status;
   if (part.program.is_stamped()) context.advance_clock(part.program.stamp);
   if (refuse_if_locked(context, part.program)) return status;
+  if (part.role == PartRole::hold) return apply_hold(context, part);
+  if (part.role == PartRole::stage) return apply_stage(context, part);
   EntryEvaluation evaluation(context, &part.program, part.result_bytes);
   // Overlapping locks could otherwise keep a key from the sweep indefinitely.
   bool abandoned = false;
@@ -281,6 +285,7 @@ Status apply_resolve(const ApplyContext& context) {
   if (!status.ok()) return status;
   if (list.stamp != 0) context.advance_clock(list.stamp);
   status = read_for_resolve(context, list, &ended_leases);
+  if (status.ok()) status = remember_members(context, list);
   if (!status.ok()) return status;
   for (const auto& [id, branch] : list.items) {
     const Lock* lock = context.txns->table().open_lock(id);

@@ -9,6 +9,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint8_t kTxnRecordVersion = 1;
+constexpr uint8_t kBatchLockVersion = 2;
 constexpr uint32_t kEraseBuckets = 16384;  // part of the format
 constexpr uint8_t kWriteErases = 0, kWritePuts = 1, kWriteStartsTtl = 2;
 
@@ -43,6 +44,44 @@ KeyWrite decode_key_write(WireReader* reader) {
                     read_optional_lease(reader)};
   }
   return write;
+}
+
+void encode_lock_members(const Lock& lock, WireWriter<>* writer) {
+  writer->number(static_cast<uint32_t>(lock.members.size()));
+  for (const LockMember& member : lock.members) {
+    write_txn_id(member.id, writer);
+    writer->number(member.shards);
+    writer->number(member.revision);
+    writer->number(member.writes);
+    writer->number(static_cast<uint8_t>(member.session.has_value()));
+    if (!member.session) continue;
+    uint8_t session[kSessionBytes];
+    write_session(*member.session, session);
+    writer->raw({session, kSessionBytes});
+    writer->number(static_cast<uint8_t>(member.held));
+    writer->number(static_cast<uint8_t>(member.aborted));
+    writer->text(member.recalled);
+  }
+}
+
+void decode_lock_members(WireReader* reader, Lock* lock) {
+  uint64_t writes = 0;
+  for (auto count = reader->number<uint32_t>(); count != 0 && reader->ok(); --count) {
+    LockMember& member = lock->members.emplace_back();
+    member.id = read_txn_id(reader);
+    member.shards = reader->number<uint32_t>();
+    member.revision = reader->number<uint64_t>();
+    member.writes = reader->number<uint32_t>();
+    writes += member.writes;
+    if (reader->number<uint8_t>() == 0) continue;
+    member.session = read_session(reader);
+    member.held = reader->number<uint8_t>() != 0;
+    member.aborted = reader->number<uint8_t>() != 0;
+    member.recalled = reader->text();
+    if (member.session->retention_ms == 0 || member.recalled.size() > kMaxRecalledBytes)
+      reader->spoil();
+  }
+  if (writes != lock->writes[0].size() || !lock->writes[1].empty()) reader->spoil();
 }
 
 }  // namespace
@@ -93,7 +132,7 @@ std::string encode_lock(const Lock& lock) {
   std::string bytes;
   bytes.reserve(kUsualEncodedBytes);
   WireWriter writer(&bytes);
-  writer.number(kTxnRecordVersion);
+  writer.number(lock.is_batch ? kBatchLockVersion : kTxnRecordVersion);
   writer.number(lock.home);
   writer.number(lock.shards);
   writer.number(lock.age);
@@ -108,6 +147,7 @@ std::string encode_lock(const Lock& lock) {
     writer.number(static_cast<uint32_t>(writes.size()));
     for (const KeyWrite& write : writes) encode_key_write(write, &writer);
   }
+  if (lock.is_batch) encode_lock_members(lock, &writer);
   return bytes;
 }
 
@@ -127,8 +167,10 @@ Status decode_lock(Lock* lock) {
       writes.push_back(decode_key_write(&reader));
     }
   }
+  lock->is_batch = version == kBatchLockVersion;
+  if (lock->is_batch) decode_lock_members(&reader, lock);
   if (lock->keys.empty()) reader.spoil();
-  return txn_record_status(version, reader);
+  return txn_record_status(lock->is_batch ? kTxnRecordVersion : version, reader);
 }
 
 std::string encode_decision(const Decision& decision) {

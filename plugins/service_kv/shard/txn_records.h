@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "shard/command.h"
 #include "shard/key_claims.h"
 #include "shard/value_record.h"
 
@@ -40,6 +41,19 @@ struct KeyWrite {
   bool starts_ttl = false;            // its TTL is new, and runs from the write on
 };
 
+// One transaction's share of a batch's lock.
+struct LockMember {
+  TxnId id;
+  uint32_t shards = 0;
+  uint64_t revision = 0;
+  uint32_t writes = 0;  // how many of the lock's writes, after those of the earlier members
+  // In the shard of its first written key, with what the session should remember.
+  std::optional<CommandSession> session = std::nullopt;
+  bool held = false;
+  bool aborted = false;
+  std::string_view recalled = {};
+};
+
 // A prepared transaction, in a participant. It holds the finished writes of both branches.
 struct Lock : Claimant {
   uint32_t home = 0;
@@ -47,6 +61,7 @@ struct Lock : Claimant {
   uint64_t epoch = 0;
   ShardTime time = 0;  // its keys do not expire after it while they are locked
   std::array<std::vector<KeyWrite>, 2> writes;  // by branch
+  std::vector<LockMember> members;              // of a staged batch, whose writes are in `then`
   std::string record;                           // what the views point into, once decoded
 
   // Not replicated.

@@ -4,6 +4,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint8_t kTxnStepVersion = 1;
+constexpr uint64_t kRoleOffset = 3;
 constexpr uint64_t kProgramOffset = 4 + 4;
 
 constexpr unsigned kHoldsLocks = 4, kAbortOnError = 8, kOthersHold = 16, kThenFails = 32,
@@ -16,20 +17,26 @@ Status malformed_step() {
   return make_status(StatusCode::corruption, "malformed transaction command");
 }
 
-void write_step_header(CommandType type, unsigned flags, VectorWriter* writer) {
+void write_step_header(CommandType type, unsigned flags, PartRole role, VectorWriter* writer) {
   writer->number(static_cast<uint8_t>(type));
   writer->number(kTxnStepVersion);
   writer->number(static_cast<uint8_t>(flags));
-  writer->number(uint8_t{0});
+  writer->number(static_cast<uint8_t>(role));
+}
+
+bool is_known_role(CommandType type, PartRole role) {
+  if (type == CommandType::prepare) return role <= PartRole::stage;
+  return role == PartRole::plain || (type == CommandType::commit && role == PartRole::member);
 }
 
 Status read_step_header(WireReader* reader, unsigned known, CommandType* type, unsigned* flags) {
   *type = static_cast<CommandType>(reader->number<uint8_t>());
   const auto version = reader->number<uint8_t>();
   *flags = reader->number<uint8_t>();
-  const auto reserved = reader->number<uint8_t>();
+  const auto role = static_cast<PartRole>(reader->number<uint8_t>());
   if (!reader->ok()) return malformed_step();
-  if (version == kTxnStepVersion && (*flags & ~known) == 0 && reserved == 0) return ok_status();
+  if (version == kTxnStepVersion && (*flags & ~known) == 0 && is_known_role(*type, role))
+    return ok_status();
   return make_status(StatusCode::incompatible,
                      "the log contains a transaction from a newer version; upgrade this node");
 }
@@ -69,17 +76,22 @@ bool is_txn_list(ByteView command) {
          has_type(command, CommandType::finish);
 }
 
+bool is_member_request(ByteView command) {
+  return has_type(command, CommandType::commit) && command.size > kRoleOffset &&
+         static_cast<PartRole>(command.data[kRoleOffset]) == PartRole::member;
+}
+
 Buffer encode_txn_part(const TxnPart& part) {
   const Buffer program = encode_txn(part.program);
   std::vector<uint8_t> bytes;
-  bytes.reserve(program.size() + kUsualEncodedBytes);
+  bytes.reserve(program.size() + part.body.size + kUsualEncodedBytes);
   WireWriter writer(&bytes);
   const unsigned flags =
       (part.session ? kWithSession : 0U) | (part.holds_locks ? kHoldsLocks : 0U) |
       (part.abort_on_error ? kAbortOnError : 0U) | (part.others_hold ? kOthersHold : 0U) |
       (part.others_fail[0] ? kThenFails : 0U) | (part.others_fail[1] ? kElseFails : 0U) |
       (part.defers_ttls ? kDefersTtls : 0U);
-  write_step_header(part.type, flags, &writer);
+  write_step_header(part.type, flags, part.role, &writer);
   writer.bytes(program.view());
   write_txn_id(part.id, &writer);
   writer.number(part.age);
@@ -88,6 +100,7 @@ Buffer encode_txn_part(const TxnPart& part) {
   writer.number(part.shards);
   writer.number(part.result_bytes);
   write_participants(part.participants, &writer);
+  if (part.role >= PartRole::hold) writer.bytes(part.body);
   if (part.session) {
     uint8_t session[kSessionBytes];
     write_session(*part.session, session);
@@ -112,6 +125,8 @@ Status decode_txn_part(ByteView bytes, TxnPart* out) {
   out->shards = reader.number<uint32_t>();
   out->result_bytes = reader.number<uint32_t>();
   out->participants = read_participants(&reader);
+  out->role = static_cast<PartRole>(bytes.data[kRoleOffset]);
+  out->body = out->role >= PartRole::hold ? reader.bytes() : ByteView{nullptr, 0};
   out->holds_locks = (flags & kHoldsLocks) != 0;
   out->defers_ttls = (flags & kDefersTtls) != 0;
   out->abort_on_error = (flags & kAbortOnError) != 0;
@@ -147,7 +162,7 @@ Buffer encode_txn_list(const TxnList& list) {
   bytes.reserve(kUsualEncodedBytes);
   WireWriter writer(&bytes);
   const unsigned flags = (list.abandoned ? kAbandoned : 0U) | (list.stamp != 0 ? kStamped : 0U);
-  write_step_header(list.type, flags, &writer);
+  write_step_header(list.type, flags, PartRole::plain, &writer);
   if (list.stamp != 0) writer.number(list.stamp);
   write_resolutions(list.items, &writer);
   return buffer_from(bytes);

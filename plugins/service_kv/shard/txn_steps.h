@@ -17,6 +17,17 @@ namespace grey::kv {
 inline constexpr uint32_t kMaxResultBytes = 16 << 20;
 // The feature level of TxnPart::defers_ttls and TxnList::stamp.
 inline constexpr uint32_t kDeferredTtlLevel = 4;
+// The feature level of every PartRole but `plain`.
+inline constexpr uint32_t kCombineLevel = 5;
+
+// What a part has to do with shared commits (txn/combine/batch_commit.h).
+enum class PartRole : uint8_t {
+  plain = 0,
+  combinable = 1,  // a prepare that is refused instead of joining a queue for its keys
+  hold = 2,        // a prepare that only locks and reads the keys of a batch
+  stage = 3,       // a prepare that adds the batch's writes to that lock
+  member = 4,      // a whole transaction on its way to a combiner; never in a log
+};
 
 // One shard's share of a transaction, as a prepare or a commit. A commit without participants is a
 // whole transaction and needs no id.
@@ -31,6 +42,8 @@ struct TxnPart {
   uint32_t result_bytes = kMaxResultBytes;
   bool holds_locks = false;  // in other shards, or may get them while this part waits
   bool defers_ttls = false;  // of a prepare: the TTLs that it sets start at its resolve
+  PartRole role = PartRole::plain;
+  ByteView body{nullptr, 0};  // from the role `hold` on; borrowed
 
   // Of a commit.
   bool abort_on_error = false;
@@ -54,6 +67,8 @@ struct TxnList {
 // These two go by the type alone.
 bool is_txn_part(ByteView command);
 bool is_txn_list(ByteView command);
+// By the header alone.
+bool is_member_request(ByteView command);
 
 Buffer encode_txn_part(const TxnPart& part);
 Buffer encode_txn_list(const TxnList& list);

@@ -74,6 +74,14 @@ void UserKeys::write_unwatched(ByteView key, ShardTime old_timer,
   store(key, old_timer, record, false);
 }
 
+void UserKeys::write_in_turn(ByteView key, ShardTime old_timer,
+                             const std::optional<ValueRecord>& record, uint64_t revision) {
+  erase_revision_ = revision;
+  write(key, old_timer, record);
+  erase_revision_ = position_;
+  if (is_watched(text_of(key))) previous_[string_of(key)] = {record ? record->revision : 0, false};
+}
+
 void UserKeys::store(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record,
                      bool is_event) {
   changes_->record(text_of(key), position_);
@@ -123,7 +131,7 @@ ByteView UserKeys::erase(ByteView key) {
 void UserKeys::record_write(ByteView key, const std::optional<ValueRecord>& record) {
   const auto found = previous_.find(text_of(key));
   const Previous previous = found == previous_.end() ? Previous{} : found->second;
-  const uint64_t revision = record ? record->revision : position_;
+  const uint64_t revision = record ? record->revision : erase_revision_;
   if (previous.expired) record_removal(KvEventType::expired, key, revision);
   if (!record) {
     if (previous.revision != 0) record_removal(KvEventType::erase, key, revision);

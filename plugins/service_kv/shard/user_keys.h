@@ -63,6 +63,9 @@ class UserKeys : public MachinePart {
   // The same without an event, for the records of versioned keyspaces. The command decides that and
   // not the key, because replicas do not know the feature level at which an entry was written.
   void write_unwatched(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record);
+  // As write(), for an entry that may write the key several times. A delete event has `revision`.
+  void write_in_turn(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record,
+                     uint64_t revision);
   // Erases a key whose TTL or lease has ended.
   void expire(ByteView key, ShardTime timer);
   void erase_timer(ByteView key, ShardTime expires);
@@ -75,7 +78,7 @@ class UserKeys : public MachinePart {
   void invalidate() {}  // it caches nothing across batches
   void batch_begins() { soonest_expiry_ = 0; }
   void entry_begins(uint64_t revision) {
-    position_ = revision;
+    position_ = erase_revision_ = revision;
     previous_.clear();
   }
   // Of the keys written in this batch; 0: none has a TTL.
@@ -102,6 +105,7 @@ class UserKeys : public MachinePart {
   AppliedHistory* const history_;
   std::map<std::string, Previous, std::less<>> previous_;
   uint64_t position_ = 0;
+  uint64_t erase_revision_ = 0;  // of delete events
   ShardTime soonest_expiry_ = 0;
 };
 

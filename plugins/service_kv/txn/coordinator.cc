@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
+#include "txn/combine/member.h"
 
 namespace grey::kv {
 namespace {
@@ -33,7 +34,8 @@ TxnAnswer refusal_for(const Operation& answer) {
 // keeps the first attempt's age, so that it eventually wins its conflicts.
 class CommitAttempt {
  public:
-  CommitAttempt(TxnJob* job, TxnId id, uint64_t age) : job_(job), id_(id), age_(age) {}
+  CommitAttempt(TxnJob* job, TxnId id, uint64_t age, PartRole role)
+      : job_(job), id_(id), age_(age), role_(role) {}
 
   Async<TxnAnswer> run();
   // It has failed without writing, and another attempt may succeed.
@@ -57,6 +59,7 @@ class CommitAttempt {
   const TxnPlan* const plan_ = &*job_->plan;
   const TxnId id_;
   const uint64_t age_;
+  const PartRole role_;                    // of its prepares
   std::vector<Participant> participants_;  // that hold its locks, or may
   uint64_t reply_bytes_ = 0;
   std::optional<TxnAnswer> refusal_;  // a prepare has failed
@@ -118,6 +121,7 @@ TxnPart CommitAttempt::part_for(size_t index, CommandType type) const {
 Buffer CommitAttempt::prepare_command(size_t index, uint64_t epoch) const {
   TxnPart part = part_for(index, CommandType::prepare);
   part.epoch = epoch;
+  part.role = role_;
   return encode_txn_part(part);
 }
 
@@ -232,12 +236,19 @@ Async<TxnAnswer> coordinate_txn(TxnJob* job) {
   job->replies = std::vector<PartReply>(job->plan->parts().size());
   TxnId id;
   uint64_t age = 0;
+  CombinerClient combiner(job);
   for (uint32_t retries = 0;; ++retries) {
+    if (combiner.should_ask(retries)) {
+      if (age == 0) age = router->txn_shared()->next_id(0).birth;
+      std::optional<TxnAnswer> combined = co_await combiner.ask(age);
+      if (combined) co_return std::move(*combined);
+    }
     if (job->replies.size() > 1) {
       id = router->txn_shared()->next_id(router->current_topology()->own_number);
       if (age == 0) age = id.birth;
     }
-    CommitAttempt attempt(job, id, age);
+    CommitAttempt attempt(job, id, age,
+                          combiner.may_ask() ? PartRole::combinable : PartRole::plain);
     TxnAnswer answer = co_await attempt.run();
     if (!attempt.may_retry()) co_return std::move(answer);
     const uint64_t longest_ns = kFirstBackoffNs << std::min(retries, kBackoffDoublings);

@@ -35,6 +35,7 @@ struct TxnJob {
   std::optional<TxnPlan> plan;  // always set; a split replaces it
   RequestSteps steps{router->own_loop()->now_ns()};
   ResultMemory memory;
+  bool in_doubt = false;  // an attempt may have been applied, before a split or by a combiner
   std::vector<PartReply> replies;  // by part; a TxnAnswer borrows from them
 };
 

@@ -78,8 +78,7 @@ struct AnswerSources {
 };
 
 // Chooses how to run the current plan. Always suspends.
-Async<TxnAnswer> run_txn_plan(TxnJob* job, const OwnerCheck& check, bool in_doubt,
-                              AnswerSources* sources) {
+Async<TxnAnswer> run_txn_plan(TxnJob* job, const OwnerCheck& check, AnswerSources* sources) {
   Router* router = job->router;
   const TxnPlan& plan = *job->plan;
   TxnSettings& settings = job->settings;
@@ -94,7 +93,7 @@ Async<TxnAnswer> run_txn_plan(TxnJob* job, const OwnerCheck& check, bool in_doub
   }
   const bool may_coordinate = settings.may_lock || plan.parts().size() == 1;
   // A shard has split since the caller put these writes together.
-  if (!may_coordinate && !in_doubt && !only_reads) {
+  if (!may_coordinate && !job->in_doubt && !only_reads) {
     co_await router->calls()->yield();
     co_return TxnAnswer{.held = false};
   }
@@ -170,17 +169,16 @@ Async<> run_txn_job(Router* router, const Txn& txn, const TxnSettings& settings,
   }
 
   AnswerSources sources;
-  bool in_doubt = false;  // an attempt may have been applied before its shard split
-  TxnAnswer answer = co_await run_txn_plan(&job, check, in_doubt, &sources);
+  TxnAnswer answer = co_await run_txn_plan(&job, check, &sources);
   while (answer.code == kMoved) {
-    in_doubt = in_doubt || answer.may_be_applied;
+    job.in_doubt = job.in_doubt || answer.may_be_applied;
     co_await router->calls()->yield();
     plan_again(&job);
-    answer = co_await run_txn_plan(&job, check, in_doubt, &sources);
+    answer = co_await run_txn_plan(&job, check, &sources);
   }
   const bool is_final = answer.code == KvCode::ok || answer.code == KvCode::bad_request ||
                         (job.settings.must_not_write && answer.code == KvCode::condition_failed);
-  if (in_doubt && !is_final) answer = {KvCode::unknown_outcome};
+  if (job.in_doubt && !is_final) answer = {KvCode::unknown_outcome};
   end_txn_job(&job, std::move(answer), done);
 }
 

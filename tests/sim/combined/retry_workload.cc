@@ -18,6 +18,8 @@ RetryWorkload::RetryWorkload(SimCluster* cluster, TxnSender* sender)
     : cluster_(cluster), sender_(sender), random_(cluster->world().random().branch()) {}
 
 void RetryWorkload::step() {
+  // A burst makes increments share commits.
+  for (int more = random_.chance(8) ? 12 : 0; more > 0; --more) increment();
   random_.chance(80) ? increment() : grant_twice();
 }
 
