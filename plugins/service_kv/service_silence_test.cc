@@ -115,6 +115,56 @@ TEST_F(SilenceTest, AWriteIsNotInDoubtForAChangeBeforeItWasForwarded) {
   EXPECT_EQ(answer.code, KvCode::ok);
 }
 
+// The parameter says whether the client's node has a usable replica.
+struct WriteTermTest : SilenceTest, ::testing::WithParamInterface<bool> {
+  void SetUp() override {
+    prepare = [](Server& server) {
+      server.node.identity.level = server.node.identity.highest_level = kWriteTermLevel;
+    };
+    make(3);
+    world.run_for(2000);
+    servers[1]->consensus->failed = !GetParam();
+    decree.lead_all(9, 1);
+    ASSERT_EQ(put(2, "key", "first").code, KvCode::ok);
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Replica, WriteTermTest, ::testing::Bool());
+
+TEST_P(WriteTermTest, AKeyIsFreeOnceAnotherLeadsAndItsOldWriteCannotFollow) {
+  network.frozen.insert("host-1:1");
+  submit(2, slow(KvOperation::put, "old"), &answer);
+  world.run_for(1000);
+  EXPECT_EQ(answer.calls, 0);
+  decree.lead_all(9, 3);
+  world.run_for(150);
+  EXPECT_EQ(answer.code, KvCode::unknown_outcome);
+  EXPECT_EQ(put(2, "key", "later").code, KvCode::ok);
+  decree.lead_all(9, 1);
+  network.thaw();
+  world.run_for(100);
+  EXPECT_EQ(get(3, "key").value, "later");
+}
+
+TEST_P(WriteTermTest, AFormerLeaderThatRespondsIsWaitedFor) {
+  servers[0]->consensus->behind = true;
+  submit(2, slow(KvOperation::put, "value"), &answer);
+  world.run_for(1000);
+  decree.lead_all(9, 3);
+  world.run_for(700);
+  servers[0]->consensus->behind = false;
+  EXPECT_EQ(put(3, "{key}2", "so that it goes on").code, KvCode::ok);
+  world.run_for(100);
+  EXPECT_EQ(answer.code, KvCode::ok);
+}
+
+TEST_P(WriteTermTest, WritesKeepTheirOrderWhenTheLeaderIsElectedAgain) {
+  submit(2, slow(KvOperation::put, "old term"), &answer);
+  decree.lead_all(9, 1);
+  const Answer second = put(2, "key", "new term");
+  EXPECT_EQ(answer.code, KvCode::ok);
+  EXPECT_LT(answer.revision, second.revision);
+}
+
 // The majority leads, but read_quorum asks for more.
 TEST_F(SilenceTest, WithFewerVotersThanAReadNeedsItIsRefusedAtOnce) {
   settings["storage.read_quorum"] = "3";

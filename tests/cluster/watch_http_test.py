@@ -53,6 +53,15 @@ class Streams(WatchTest):
         self.assertEqual(changes(events), [("delete", "one", None), ("put", "one", "a\nb"), ("expired", "one", None)])
         self.assertRegex(events[1]["ttl"], r"^\d+ms$")
 
+    def test_quiet_prefixes_make_progress_and_still_get_events(self):
+        watches = [self.started(self.second, f"prefix=quiet{number}/&progress=100ms") for number in range(3)]
+        for _ in range(3):  # by then they share their polls
+            self.cluster.put("unwatched", "1")
+            watches[0].until(lambda line, before=watches[0].token: line["token"] != before)
+        for number, watch in enumerate(watches):
+            self.cluster.put(f"quiet{number}/key", "1")
+            self.assertEqual(changes(watch.events(1)), [("put", f"quiet{number}/key", "1")])
+
     def test_a_transaction_marks_its_parts(self):
         watch = self.started(self.third, "prefix=txn/")
         puts = [{"put": {"key": f"txn/{{{tag}}}", "value": "1"}} for tag in shard_tags(SHARDS)[:2]]

@@ -136,6 +136,8 @@ grey_add_mutant_test(expels_needed_nodes
 grey_add_mutant_test(reorders_pipelines
   --seeds 1..1000 --nodes both --target kv --clients keys --scenario fixed
   --expect "pipeline out of order")
+grey_add_mutant_test(repeats_stranded_writes
+  --seeds 1..1000 --nodes both --target kv --clients keys --expect "not linearizable")
 foreach(mutant never_relays ignores_slow_disks)
   grey_add_mutant_test(${mutant}
     --seeds 1..100 --nodes both --target kv --clients keys --scenario fixed --expect "not live")
@@ -176,6 +178,10 @@ endfunction()
 foreach(mutant token_too_high refused_batch_is_skipped listing_skips_changes trimming_is_silent
     snapshot_without_history sweep_without_event overwrite_without_expiry)
   grey_add_watch_mutant_test(${mutant} "missed")
+endforeach()
+foreach(mutant joint_poll_skips_parts joint_poll_ignores_engine)
+  grey_add_mutant_test(${mutant}
+    --seeds 1..1000 --nodes both --target kv --clients watch --expect "missed" --expect "behind_ms")
 endforeach()
 foreach(mutant stamp_counts_outage sweep_ignores_keep_alives)
   grey_add_watch_mutant_test(${mutant} "ended early")

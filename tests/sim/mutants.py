@@ -101,6 +101,14 @@ SERVICE_MUTANTS = {
     "listing_skips_changes": (
         "watch/watch_catch_up.cc", "offer_sets(lag.shard, page.sets, lag.listed)", "(BUG || OLD)"),
     "trimming_is_silent": ("request/history_read.cc", "page_.compacted = true;", "if (!BUG) OLD"),
+    "joint_poll_skips_parts": ("request/history_read.cc", "if (!news) continue;", "if (BUG && i != 0) continue; OLD"),
+    "joint_poll_ignores_engine": (
+        "request/history_read.cc", "if (!area || part.after < area->created",
+        "if (BUG && !history.tail().reaches(part.after)) return std::nullopt; OLD"),
+    # A write that is with a silent former leader is taken for lost.
+    "repeats_stranded_writes": (
+        "request/group_tick.cc", "} else if (is_stranded(*operation)) {",
+        "} else if (BUG && is_stranded(*operation)) { host_->forget(operation); forward_failed(operation); OLD"),
     "snapshot_without_history": (
         "shard/snapshot.cc", "const Buffer chunk = encode_snapshot_chunk(items, count);",
         "std::vector<ScanItem> kept(items, items + count);"

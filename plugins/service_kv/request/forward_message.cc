@@ -12,6 +12,7 @@ namespace {
 constexpr uint64_t kCopyBytes = 4096;  // bodies up to this are copied
 
 constexpr uint32_t kMaxAllowanceBits = 32;
+constexpr unsigned kKindHasTerm = 0x80;
 
 // The consistency in the lowest bit, and above it the allowance's binary logarithm, or 0 for none.
 uint8_t read_options_of(const ForwardedRequest& request) {
@@ -42,6 +43,7 @@ auto visit_wire_revision(AnyOperation& operation, KvCode code, Visit visit) {
 }  // namespace
 
 uint64_t wire_revision(const Operation& operation) {
+  if (operation.forward_outcome != ForwardOutcome::done) return operation.term;
   return visit_wire_revision(operation, operation.code, [](uint64_t field) { return field; });
 }
 
@@ -56,9 +58,11 @@ void ForwardBatch::add(const ForwardedRequest& request, const Buffer& payload) {
   WireWriter writer(&bytes_);
   writer.number<uint64_t>(request.id);
   writer.number<uint32_t>(request.group);
-  writer.number<uint8_t>(static_cast<uint8_t>(request.kind));
+  const unsigned flag = request.term != 0 ? kKindHasTerm : 0;
+  writer.number<uint8_t>(static_cast<uint8_t>(static_cast<unsigned>(request.kind) | flag));
   writer.number<uint8_t>(read_options_of(request));
   writer.number<uint64_t>(request.remaining_ns);
+  if (request.term != 0) writer.number<uint64_t>(request.term);
   writer.number<uint32_t>(static_cast<uint32_t>(payload.size()));
   end_item(begin, payload);
 }
@@ -128,10 +132,15 @@ bool decode_forward_requests(ByteView message, uint32_t* reply_route,
     ForwardedRequest request;
     request.id = reader.number<uint64_t>();
     request.group = reader.number<uint32_t>();
-    const uint8_t kind = reader.number<uint8_t>();
+    const unsigned flagged_kind = reader.number<uint8_t>();
+    const unsigned kind = flagged_kind & ~kKindHasTerm;
     const uint8_t options = reader.number<uint8_t>();
     const uint32_t allowance_bits = options >> 1U;
     request.remaining_ns = reader.number<uint64_t>();
+    if (kind != flagged_kind) {
+      request.term = reader.number<uint64_t>();
+      if (request.term == 0) return false;
+    }
     request.payload = reader.bytes();
     if (kind >= kOperationKindCount || allowance_bits > kMaxAllowanceBits) return false;
     if (allowance_bits != 0) request.allowance_bytes = uint64_t{1} << allowance_bits;

@@ -12,6 +12,9 @@
 
 namespace grey::kv {
 
+// The feature level from which writes name their term, and nodes send leader queries.
+inline constexpr uint32_t kWriteTermLevel = 5;
+
 struct ForwardedRequest {
   uint64_t id = 0;
   uint32_t group = 0;
@@ -20,6 +23,7 @@ struct ForwardedRequest {
   uint64_t remaining_ns = 0;
   ByteView payload{nullptr, 0};  // borrowed
   uint64_t allowance_bytes = UINT64_MAX;  // rounded up to a power of two on the wire
+  uint64_t term = 0;  // see Operation::term
 };
 
 struct ForwardedReply {

@@ -127,7 +127,10 @@ void GroupRoute::abandon(Operation* operation) {
 void GroupRoute::turn_away(Operation* operation, bool no_quorum) {
   operation->forward_outcome = ForwardOutcome::not_leader;
   const uint32_t leader = replica_.usable() ? status().leader : 0;
-  operation->leader_hint = leader == host_->topology().own_number ? 0 : leader;
+  const bool may_name_itself =
+      operation->kind == OperationKind::leader_query || has_outlived_term(*operation);
+  operation->leader_hint = leader != host_->topology().own_number || may_name_itself ? leader : 0;
+  operation->term = status().term;
   complete(operation, no_quorum ? KvCode::no_quorum : KvCode::ok);
 }
 

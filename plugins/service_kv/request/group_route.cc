@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cassert>
+#include <utility>
 
 #include "grey/glue/mark.h"
 #include "grey/glue/plugin.h"
@@ -28,11 +29,12 @@ void GroupRoute::topology_changed() {
   };
   std::erase_if(candidates_, gone);
   replica_.topology_changed();
-  if (waiting() != 0 || replica_.group()) host_->attend(this);
+  if (waiting() != 0 || replica_.group()) wake_polls();
 }
 
 void GroupRoute::start(Operation* operation) {
   operation->handler = this;
+  tick_due_ns_ = 0;
   operation->sequence = next_sequence_++;
   link(operation);
   const bool in_turn = order_.add(operation);
@@ -57,6 +59,7 @@ void GroupRoute::dispatch_or_wait(Operation* operation) {
 
 WaitReason GroupRoute::dispatch(Operation* operation) {
   replica_.lock_queue().leave(operation);
+  if (is_poll_kind(operation->kind)) operation->read_as<PollProgress>().wake_ns = 0;
   if (operation->from_node != 0) return serve_remote(operation);
   // Nobody waits for it any more: the tick ends it. A write must not be done long after its time.
   if (operation->deadline_ns <= host_->loop()->now_ns()) return WaitReason::expired;
@@ -66,6 +69,7 @@ WaitReason GroupRoute::dispatch(Operation* operation) {
   if (is_load ? map.is_gone(group_number_) : map.has_ended(group_number_))
     return pass_on(operation);
   refresh();
+  if (operation->is_write()) operation->term = names_terms() ? known_term_ : 0;
   if (operation->consistency == KvConsistency::stale && !operation->is_write()) {
     const bool may_lack_keys = (operation->kind == OperationKind::scan ||
                                 operation->kind == OperationKind::keyspace_read) &&
@@ -131,14 +135,14 @@ WaitReason GroupRoute::serve_remote(Operation* operation) {
   refresh();
   if (operation->kind != OperationKind::split && host_->topology().map.has_ended(group_number_))
     return wait_for_split(operation);
-  if (!replica_.usable()) {
+  if (!replica_.usable() || operation->kind == OperationKind::leader_query) {
     turn_away(operation, false);
   } else if (operation->consistency == KvConsistency::stale && !operation->is_write()) {
     replica_.serves_stale() ? reader_.read(operation) : turn_away(operation, false);
   } else if (!quorum_in_sight()) {
     turn_away(operation, true);
   } else if (operation->is_write()) {
-    if (replica_.leads()) return write_here(operation);
+    if (replica_.leads() && !has_outlived_term(*operation)) return write_here(operation);
     turn_away(operation, false);
   } else if (operation->is_watch_read() && !replica_.leads()) {
     turn_away(operation, false);
@@ -208,6 +212,14 @@ void GroupRoute::replied(Operation* operation, const ForwardedReply& reply, cons
     complete(operation, reply.code);
     return;
   }
+  if (operation->term != 0 && reply.leader_hint != 0) {
+    known_term_ = std::max(known_term_, reply.revision);
+    if (reply.leader_hint == operation->target && reply.revision > operation->term) {
+      GREY_MARK("route: a write names an old term, and is sent again");
+      leader_hint_ = operation->target;
+      return ended(operation, Ending::not_taken);
+    }
+  }
   if (Candidate* known = candidate(operation->target)) {
     known->not_before_ns = host_->loop()->now_ns() + kTurnedDownNs;
     known->no_quorum = reply.code == KvCode::read_only || reply.code == KvCode::no_quorum;
@@ -256,7 +268,8 @@ void GroupRoute::wait(Operation* operation, WaitReason reason) {
   operation->state = OperationState::waiting;
   operation->timeline.wait(reason, host_->loop()->now_ns());
   if (!operation->is_write()) {
-    waiting_reads_.push_back(operation);
+    due_ns(*operation) != 0 ? parked_polls_.push_back(operation)
+                            : waiting_reads_.push_back(operation);
     return;
   }
   auto place = waiting_writes_.end();
@@ -272,6 +285,7 @@ uint64_t GroupRoute::delayed() const {
 }
 
 void GroupRoute::unwait(Operation* operation) {
+  if (std::erase(parked_polls_, operation) != 0) return;
   auto& queue = operation->is_write() ? waiting_writes_ : waiting_reads_;
   queue.erase(std::find(queue.begin(), queue.end(), operation));
 }
@@ -289,6 +303,7 @@ void GroupRoute::retry(Operation* operation) {
 }
 
 void GroupRoute::pump() {
+  tick_due_ns_ = 0;
   if (stopping_) return;
   refresh();
   replica_.update_keepers();
@@ -297,47 +312,10 @@ void GroupRoute::pump() {
       !host_->topology().map.has_ended(group_number_))
     host_->hurry_topology();
   replica_.gate().expire(status(), host_->loop()->now_ns());
-  std::deque<Operation*> reads;
-  reads.swap(waiting_reads_);
-  for (Operation* operation : reads) {
-    const WaitReason reason = dispatch(operation);
-    if (reason == WaitReason::none) continue;
-    operation->timeline.wait(reason, host_->loop()->now_ns());
-    waiting_reads_.push_back(operation);
+  if (!waiting_reads_.empty()) {
+    for (Operation* operation : std::exchange(waiting_reads_, {})) dispatch_or_wait(operation);
   }
   pump_writes();
-}
-
-void GroupRoute::tick() {
-  const uint64_t now_ns = host_->loop()->now_ns();
-  refresh();
-  for (Operation* operation = first_; operation;) {
-    Operation* next = operation->next;
-    const bool abandoned = operation->is_write() && operation->write().abandoned;
-    if (operation->deadline_ns <= now_ns && !abandoned) {
-      expire(operation);
-    } else if (overtaken(*operation)) {
-      give_up(operation,
-              "the write was forwarded to a node that lost leadership and does not respond; it may "
-              "have been applied");
-    }
-    operation = next;
-  }
-  pump();
-}
-
-// It is with a node in whose place another one has led for a while. If that node lives, it has
-// heard of its successor by then, and has had the time to say what became of the operation; more of
-// it where no answer means that nobody knows.
-bool GroupRoute::overtaken(const Operation& operation) const {
-  if (operation.state != OperationState::forwarded || operation.target == leader_.node)
-    return false;
-  if (operation.consistency == KvConsistency::stale && !operation.is_write()) return false;
-  const bool repeatable = !operation.is_write() || operation.session;
-  const uint64_t timeout_ns = host_->topology().election_timeout_ns;
-  const uint64_t grace_ns = repeatable ? timeout_ns / kRepeatableGraceParts : timeout_ns;
-  return leader_.since_ns > operation.forwarded_ns &&
-         host_->loop()->now_ns() >= leader_.since_ns + grace_ns;
 }
 
 // No answer of the node it was forwarded to is waited for any longer.
@@ -386,8 +364,8 @@ bool GroupRoute::leader_known() const {
 
 void GroupRoute::refresh() {
   replica_.refresh();
-  if (status().leader == 0 || status().leader == leader_.node || !replica_.usable()) return;
-  leader_ = {status().leader, host_->loop()->now_ns()};
+  if (status().leader == leader_.node && status().term == leader_.term) return;
+  if (status().leader != 0 && replica_.usable()) note_leader(status().leader, status().term);
 }
 
 // As candidate(), and remembers one that is new; null for this node itself.
@@ -407,7 +385,7 @@ GroupRoute::Candidate* GroupRoute::candidate(uint32_t node) {
 void GroupRoute::replica_changed() {
   for (Candidate& known : candidates_) known.not_before_ns = 0;
   local_not_before_ns_ = 0;
-  host_->attend(this);
+  wake_polls();
 }
 
 void GroupRoute::stop(Completion* done) {
@@ -438,7 +416,7 @@ void GroupRoute::stop(Completion* done) {
 void GroupRoute::replica_closed() {
   leader_ = {};
   closed_ = stopping_;
-  host_->attend(this);
+  wake_polls();
   end_stop();
 }
 

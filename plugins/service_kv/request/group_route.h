@@ -23,6 +23,8 @@ namespace grey::kv {
 
 class GroupRoute final : public OperationHandler, private ReplicaObserver, private ReadRouting {
  public:
+  static constexpr uint64_t kTickNs = 20'000'000;
+
   GroupRoute(RouteHost* host, uint32_t group);
   ~GroupRoute();
 
@@ -35,6 +37,10 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   void pump();
   // Ends what is past its deadline or is waited for in vain, and pumps.
   void tick();
+  // tick() has nothing to do before then, unless start() or pump() is called.
+  uint64_t tick_due_ns() const { return tick_due_ns_; }
+  // The reply to RouteHost::query_leader(); node 0: unknown.
+  void leader_reported(uint32_t node, uint64_t term);
   void peer_down(uint32_t node);
   void replied(Operation* operation, const ForwardedReply& reply, const Buffer& value);
   void forward_failed(Operation* operation);
@@ -57,10 +63,11 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   // what may be done again elsewhere.
   static constexpr uint64_t kRepeatableGraceParts = 4;
 
-  // Who leads by what this node's replica heard last, and since when; node 0: nothing is known.
+  // Who leads according to this node's replica or a query, and since when; node 0: unknown.
   struct KnownLeader {
     uint32_t node = 0;
     uint64_t since_ns = 0;
+    uint64_t term = 0;
   };
 
   struct Candidate {
@@ -81,6 +88,15 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   void ask_leader(Operation* operation);
   WaitReason forward_to(Operation* operation, uint32_t node);
   bool overtaken(const Operation& operation) const;
+  bool is_stranded(const Operation& operation) const;
+  bool is_silent(uint32_t node) const;
+  bool names_terms() const { return host_->topology().control->cluster.level >= kWriteTermLevel; }
+  bool has_outlived_term(const Operation& operation) const;
+  uint64_t late_at_ns(const Operation& operation) const;
+  uint64_t due_ns(const Operation& operation) const;
+  void query_late_nodes();
+  void note_leader(uint32_t node, uint64_t term);
+  void wake_polls();
   void give_up(Operation* operation, const char* message);
   WaitReason propose(Operation* operation);
   WaitReason wait_as_large_write(Operation* operation);
@@ -121,7 +137,7 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
                          Status why) noexcept override;
   void read_confirmed(Operation* operation, Status status) noexcept override;
   void replica_changed() override;
-  void replica_unblocked() override { host_->attend(this); }
+  void replica_unblocked() override { wake_polls(); }
   void replica_closed() override;
 
   RouteHost* host_;
@@ -135,11 +151,16 @@ class GroupRoute final : public OperationHandler, private ReplicaObserver, priva
   uint32_t rotation_ = 0;
   uint32_t leader_hint_ = 0;
   KnownLeader leader_;
+  uint64_t known_term_ = 1;  // the highest in which a leader is known to have been elected
+  uint64_t next_query_ns_ = 0;
+  bool seeks_leader_ = false;  // the last queries went to all candidates
 
   Operation* first_ = nullptr;  // all operations, in order of arrival
   Operation* last_ = nullptr;
+  uint64_t tick_due_ns_ = 0;
   uint64_t next_sequence_ = 1;
   std::deque<Operation*> waiting_reads_;
+  std::vector<Operation*> parked_polls_;  // see PollProgress::wake_ns; pump() skips them
   // In order of sequence. Those of other nodes wait for a hold, a lock, a gate or the clock.
   std::deque<Operation*> waiting_writes_;
   WriteOrder order_;

@@ -1,6 +1,7 @@
 #include "request/history_read.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -21,6 +22,7 @@ class ChangesPage {
 
   const WatchRead& read() const { return read_; }
   HistoryPosition through() const { return page_.through; }
+  uint64_t bytes() const { return bytes_; }
   bool is_empty() const { return sets_.empty() && !page_.compacted; }
   void set_compacted() { page_.compacted = true; }
 
@@ -173,6 +175,49 @@ bool knows_history(ShardReplica* replica) {
   return false;
 }
 
+// Nothing if the part has no news up to `applied`. Otherwise its page, or no bytes if that is not
+// in memory or exceeds `room_bytes`.
+std::optional<Buffer> news_of_part(const AppliedHistory& history, const PollPart& part,
+                                   HistoryPosition applied, uint64_t room_bytes) {
+  if (applied < part.after) return std::nullopt;
+  const Area* area = history.table().find(part.area);
+  if (area && area->newest() <= part.after) return std::nullopt;
+  if (!area || part.after < area->created || !history.tail().reaches(part.after)) return Buffer();
+  ChangesPage page({std::string(part.area), {std::string(part.prefix)}, part.after}, applied);
+  page.add_from(history.tail(), area->number);
+  if (page.is_empty()) return std::nullopt;
+  return page.bytes() > room_bytes ? Buffer() : encode_watch_page(page.result());
+}
+
+// Returns false if the poll's time is over. It has found no event up to `through`.
+bool park_poll(PollProgress* poll, const WatchRead& read, HistoryPosition through,
+               uint64_t now_ns) {
+  const uint64_t end_ns = poll->since_ns + read.wait_ms * kNsPerMs;
+  if (now_ns >= end_ns) return false;
+  poll->through = through;
+  poll->wake_ns = end_ns;
+  return true;
+}
+
+bool serve_joint_poll(RouteHost* host, const ShardReplica& replica, Operation* operation,
+                      const WatchRead& read, const WatchReadDone& done) {
+  auto& poll = operation->read_as<PollProgress>();
+  WatchPage page{history_position(replica.machine()->position())};
+  std::vector<Buffer> pages;
+  uint64_t room_bytes = kChangesPageBytes;
+  for (size_t i = 0; i < read.parts.size(); ++i) {
+    PollPart part = read.parts[i];
+    part.after = std::max(part.after, poll.through);
+    auto news = news_of_part(replica.machine()->history(), part, page.through, room_bytes);
+    if (!news) continue;
+    room_bytes -= std::min(room_bytes, news->size());
+    page.sets.push_back({i, pages.emplace_back(std::move(*news)).view()});
+  }
+  if (pages.empty() && park_poll(&poll, read, page.through, host->loop()->now_ns())) return false;
+  done(reply_with_page(host, replica, operation, std::move(page)));
+  return true;
+}
+
 }  // namespace
 
 Status reply_with_page(RouteHost* host, const ShardReplica& replica, Operation* operation,
@@ -223,6 +268,7 @@ bool serve_watch_changes(RouteHost* host, ShardReplica* replica, Operation* oper
   const uint64_t now_ns = host->loop()->now_ns();
   if (poll.since_ns == 0) poll.since_ns = now_ns;
   if (read.wait_ms != 0) history.follow();
+  if (!read.parts.empty()) return serve_joint_poll(host, *replica, operation, read, done);
 
   const HistoryPosition applied = history_position(replica->machine()->position());
   ChangesPage page(read, std::max(read.after, std::min(read.until, applied)));
@@ -240,10 +286,7 @@ bool serve_watch_changes(RouteHost* host, ShardReplica* replica, Operation* oper
     (new StoredChanges(host, replica, operation, std::move(page), done))->start(*area);
     return true;
   }
-  if (page.is_empty() && now_ns < poll.since_ns + read.wait_ms * kNsPerMs) {
-    poll.through = page.through();
-    return false;
-  }
+  if (page.is_empty() && park_poll(&poll, read, page.through(), now_ns)) return false;
   done(reply_with_page(host, *replica, operation, page.result()));
   return true;
 }

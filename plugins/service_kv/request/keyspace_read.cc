@@ -90,8 +90,11 @@ bool is_keyspace_poll_due(RouteHost* host, ShardReplica* replica, Operation* ope
   if (!replica->machine()->txns().known()) return false;
   if (poll.keyspace_generation != replica->machine()->keyspaces().generation()) return true;
   KeyspaceCommand command;
-  return !decode_keyspace_command(operation->payload.view(), &command) ||
-         now_ns >= poll.since_ns + command.first().limit * kNsPerMs;
+  if (!decode_keyspace_command(operation->payload.view(), &command)) return true;
+  const uint64_t end_ns = poll.since_ns + command.first().limit * kNsPerMs;
+  if (now_ns >= end_ns) return true;
+  poll.wake_ns = end_ns;
+  return false;
 }
 
 void serve_keyspace_read(RouteHost* host, ShardReplica* replica, Operation* operation,

@@ -107,6 +107,9 @@ struct Operation final : WriteProposal, ReadDone, ValueDone, ScanDone, Operation
   OperationState state = OperationState::fresh;
   uint32_t target = 0;  // the node it was forwarded to
   uint64_t forwarded_ns = 0;
+  // The last term in which a forwarded write may be proposed; 0: any. Once an operation has been
+  // turned away, the term of the leader.
+  uint64_t term = 0;
   uint64_t id = 0;        // under which it was forwarded
   uint64_t sequence = 0;  // order of arrival in its group
   OperationHandler* handler = nullptr;

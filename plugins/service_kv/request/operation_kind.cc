@@ -64,6 +64,10 @@ bool validate_release(Operation* operation, const ShardMap&) {
   return operation->payload.size() == FenceId().size();
 }
 
+bool validate_leader_query(Operation* operation, const ShardMap&) {
+  return operation->payload.empty();
+}
+
 bool validate_txn(Operation* operation, const ShardMap& map) {
   const ByteView payload = operation->payload.view();
   Txn txn;
@@ -165,6 +169,7 @@ constexpr std::array<OperationTraits, kOperationKindCount> kOperationKinds = {{
     {OperationKind::keyspace_write, OperationClass::write, "keyspace write", validate_keyspace},
     {OperationKind::keyspace_lease, OperationClass::write, "keyspace lease", validate_keyspace},
     {OperationKind::keyspace_changes, OperationClass::watch_read, nullptr, validate_keyspace},
+    {OperationKind::leader_query, OperationClass::read, nullptr, validate_leader_query},
 }};
 
 static_assert(std::ranges::all_of(kOperationKinds, [](const OperationTraits& row) {

@@ -38,9 +38,10 @@ enum class OperationKind : uint8_t {
   keyspace_write = 19,
   keyspace_lease = 20,
   keyspace_changes = 21,
+  leader_query = 22,  // always turned away, with the leader and its term
 };
 
-inline constexpr size_t kOperationKindCount = 22;
+inline constexpr size_t kOperationKindCount = 23;
 
 enum class OperationClass : uint8_t {
   read,        // any current replica serves it

@@ -70,6 +70,7 @@ struct KeyspaceReadProgress {
 // Of a poll while it waits for an event.
 struct PollProgress {
   uint64_t since_ns = 0;
+  uint64_t wake_ns = 0;  // only a change of the replica matters before then; 0: try at each tick
   HistoryPosition through = 0;       // there is no event up to here
   uint64_t keyspace_generation = 0;  // likewise, for a keyspace; see AppliedKeyspaces
 };

@@ -34,6 +34,10 @@ class RouteHost {
   virtual bool accepts_requests(uint32_t node) = 0;
   // Sends the operation; forward_failed() of its route tells, later, that it was not sent.
   virtual void forward(Operation* operation, uint32_t node) = 0;
+  // Asks the node who leads the group. A reply goes to leader_reported() of its route.
+  virtual void query_leader(uint32_t group, uint32_t node) = 0;
+  // See PeerStates::silence_ns().
+  virtual uint64_t silence_ns(uint32_t node) = 0;
   // No answer to a forwarded operation is wanted any more.
   virtual void forget(Operation* operation) = 0;
   // Takes the operation back, with its outcome.

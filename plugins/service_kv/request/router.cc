@@ -12,8 +12,6 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint64_t kTickNs = 20'000'000;
-
 Buffer data_key(ByteView key) {
   Buffer buffer = Buffer::allocate(key.size + 1);
   buffer.mutable_data()[0] = kDataPrefix;
@@ -35,7 +33,7 @@ Router::Router(RouterShared* shared, uint32_t index)
       local_flush_([this] { flush_local(); }),
       forward_flush_([this] { flush_forward(); }),
       // Random, so that an answer to an earlier run of this process fits nothing.
-      next_id_(shared->host->random()->next()) {}
+      first_id_(shared->host->random()->next()) {}
 
 Router::~Router() = default;
 
@@ -232,10 +230,11 @@ void Router::refuse_unrouted(Operation* operation) {
   finish(operation);
 }
 
-void Router::want_tick() {
-  if (ticking_ || !tick_) return;
-  ticking_ = true;
-  tick_->arm(loop_->now_ns() + kTickNs);
+void Router::want_tick(uint64_t not_before_ns) {
+  const uint64_t at_ns = std::max(not_before_ns, loop_->now_ns() + GroupRoute::kTickNs);
+  if (tick_at_ns_ <= at_ns || !tick_) return;
+  tick_at_ns_ = at_ns;
+  tick_->arm(at_ns);
 }
 
 void Router::take(Batch* batch) {
@@ -362,6 +361,7 @@ void Router::flush_local() {
   for (GroupRoute* next : attended) {
     next->attended = false;
     next->pump();
+    if (!next->idle()) want_tick();
   }
   Batch deliveries;
   deliveries.swap(deliveries_);
@@ -388,26 +388,28 @@ void Router::on_peer_down(uint32_t number, PeerDown) noexcept {
 }
 
 void Router::run() noexcept {
-  ticking_ = false;
+  tick_at_ns_ = UINT64_MAX;
   const auto is_late = [this](const Operation& each) {
     return each.deadline_ns <= loop_->now_ns();
   };
   for (Operation* operation : topology_wait_.take(is_late)) refuse_unrouted(operation);
-  bool again = !replies_.empty() || !topology_wait_.is_empty();
+  uint64_t again_ns = replies_.empty() && topology_wait_.is_empty() ? UINT64_MAX : 0;
   double waiting = 0;
   // The first shard that asks gets the engine's slot for a large write, so the order varies.
   const uint64_t first = (loop_->now_ns() * 0x9E3779B97F4A7C15) >> 32;
   for (size_t i = 0; i < here_.size(); ++i) {
     GroupRoute* next = here_[(first + i) % here_.size()];
     if (next->idle()) continue;
-    next->tick();
-    waiting += static_cast<double>(next->delayed());
-    again = true;
+    if (next->tick_due_ns() <= loop_->now_ns()) {
+      next->tick();
+      waiting += static_cast<double>(next->delayed());
+    }
+    again_ns = std::min(again_ns, next->tick_due_ns());
   }
   shared_->waiting->add(waiting - waiting_told_);  // the gauge is the sum of all loops
   waiting_told_ = waiting;
   if (!replies_.empty()) want_forward_flush();
-  if (again) want_tick();
+  want_tick(again_ns);
 }
 
 uint64_t Router::in_hand() const {

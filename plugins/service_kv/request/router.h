@@ -148,6 +148,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   bool linked(uint32_t node) override { return peers_.is_linked(node); }
   bool accepts_requests(uint32_t node) override { return peers_.accepts_requests(node); }
   void forward(Operation* operation, uint32_t node) override;
+  void query_leader(uint32_t group, uint32_t node) override;
+  uint64_t silence_ns(uint32_t node) override { return peers_.silence_ns(node, loop_->now_ns()); }
   void forget(Operation* operation) override { forwarded_.erase(operation->id); }
   void finish(Operation* operation) override;
   void attend(GroupRoute* route) override;
@@ -200,7 +202,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   void flush_forward();
   bool send_batch(uint32_t node, uint32_t route, ForwardBatch* batch, StatusCode* code);
   void not_sent(const Outgoing& outgoing);
-  void want_tick();
+  Outgoing& outgoing_to(uint32_t node);
+  void want_tick(uint64_t not_before_ns = 0);
   void want_local_flush();
   void want_forward_flush();
 
@@ -216,7 +219,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   bool left_ = false;
   ServedClock served_clock_;
   Ref<Timer> tick_;
-  bool ticking_ = false;
+  uint64_t tick_at_ns_ = UINT64_MAX;
   double waiting_told_ = 0;
 
   KeyGate gate_;
@@ -239,7 +242,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   std::vector<ForwardedRequest> decoded_requests_;
   std::vector<ForwardedReply> decoded_replies_;
   FunctionTask forward_flush_;
-  uint64_t next_id_;
+  const uint64_t first_id_;  // plus a group: the id of its leader queries
+  uint64_t next_id_ = first_id_ + kMaxGroups;
   bool forward_flush_due_ = false;
 
   InternalCalls calls_{loop_, [this](Operation* operation) { submit_internal(operation); }};

@@ -30,20 +30,34 @@ bool Router::has_reply_backlog(const Operation& operation) {
   return bytes >= kReplyBacklogBytes;
 }
 
+Router::Outgoing& Router::outgoing_to(uint32_t node) {
+  std::vector<Outgoing>& messages = requests_[node];
+  if (messages.empty() || messages.back().batch.size() >= kMessageBytes) {
+    messages.emplace_back(index_);
+  }
+  return messages.back();
+}
+
+void Router::query_leader(uint32_t group, uint32_t node) {
+  if (!linked(node)) return;
+  peers_.queried(node, loop_->now_ns());
+  ForwardedRequest request{first_id_ + group, group, OperationKind::leader_query};
+  request.remaining_ns = topology_->election_timeout_ns;
+  outgoing_to(node).batch.add(request, {});
+  want_forward_flush();
+}
+
 void Router::forward(Operation* operation, uint32_t node) {
   const uint64_t now_ns = loop_->now_ns();
   operation->id = next_id_++;
   forwarded_[operation->id] = operation;
   shared_->forwarded->add(1);
-  std::vector<Outgoing>& messages = requests_[node];
-  if (messages.empty() || messages.back().batch.size() >= kMessageBytes) {
-    messages.emplace_back(index_);
-  }
-  Outgoing& outgoing = messages.back();
+  Outgoing& outgoing = outgoing_to(node);
   ForwardedRequest request;
   request.id = operation->id;
   request.group = operation->group;
   request.kind = operation->kind;
+  request.term = operation->term;
   request.consistency = operation->consistency;
   request.remaining_ns = operation->deadline_ns > now_ns ? operation->deadline_ns - now_ns : 0;
   if (topology_->control->cluster.level >= kAllowanceLevel) {
@@ -149,7 +163,12 @@ bool Router::on_message(uint32_t from, const BufferRef* payload) {
     return good;
   }
   if (!decode_forward_replies(bytes, &decoded_replies_)) return false;
+  peers_.heard_from(from);
   for (const ForwardedReply& reply : decoded_replies_) {
+    if (const uint64_t group = reply.id - first_id_; group < routes_.size() && routes_[group]) {
+      routes_[group]->leader_reported(reply.leader_hint, reply.revision);
+      continue;
+    }
     const auto found = forwarded_.find(reply.id);
     if (found == forwarded_.end()) continue;  // too late
     Operation* operation = found->second;
@@ -170,6 +189,7 @@ bool Router::accept_request(uint32_t from, uint32_t reply_route, const Forwarded
   operation->from_node = from;
   operation->reply_route = reply_route;
   operation->remote_id = request.id;
+  operation->term = request.term;
   operation->deadline_ns = loop_->now_ns() + std::min(request.remaining_ns, kMaxRemainingNs);
   operation->allowance_bytes = request.allowance_bytes;
   operation->payload = part_of(message, request.payload);

@@ -22,6 +22,11 @@ Buffer encode_watch_read(const WatchRead& read) {
   writer.number(read.until);
   writer.number(read.wait_ms);
   writer.text(read.listed);
+  for (const PollPart& part : read.parts) {
+    writer.text(part.area);
+    writer.text(part.prefix);
+    writer.number(part.after);
+  }
   return Buffer::copy_of(bytes);
 }
 
@@ -33,6 +38,13 @@ bool decode_watch_read(ByteView bytes, WatchRead* out) {
   out->until = reader.number<uint64_t>();
   out->wait_ms = reader.number<uint32_t>();
   out->listed = reader.text();
+  out->parts.clear();
+  if (reader.remaining() != 0) out->parts.reserve(kMaxPollParts);
+  while (reader.remaining() != 0 && out->parts.size() < kMaxPollParts) {
+    const PollPart part{reader.text(), reader.text(), reader.number<uint64_t>()};
+    if (!part.prefix.starts_with(part.area)) return false;
+    out->parts.push_back(part);
+  }
   return reader.done() && out->filter.key.starts_with(out->area);
 }
 

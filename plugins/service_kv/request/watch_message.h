@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,16 @@
 #include "shard/change_set.h"
 
 namespace grey::kv {
+
+inline constexpr uint32_t kJointPollLevel = 5;  // the feature level
+inline constexpr size_t kMaxPollParts = 32;
+
+// One of the polls in a joint poll. The texts are borrowed.
+struct PollPart {
+  std::string_view area;
+  std::string_view prefix;
+  HistoryPosition after = 0;
+};
 
 // The payload of the operation kinds `watch_start`, `watch_list` and `watch_changes`.
 struct WatchRead {
@@ -22,6 +33,9 @@ struct WatchRead {
   HistoryPosition until = UINT64_MAX;
   uint32_t wait_ms = 0;
   std::string listed = {};  // of a listing: it continues after this key; empty: from the start
+  // Of a joint poll, which has only `wait_ms` besides. In place of change sets, its reply has the
+  // index and the encoded page of each part with news. No page means that the part must ask alone.
+  std::vector<PollPart> parts = {};
 };
 
 struct PositionedSet {

@@ -37,7 +37,8 @@ void WriteOrder::remove(const Operation& operation, KvCode result) {
 bool WriteOrder::may_send(const Operation& operation, uint32_t node) const {
   if (operation.order_key() == 0) return true;
   const Key& key = keys_.at(operation.order_key());
-  return key.in_flight == 0 || (key.node == node && key.last_sent < operation.sequence);
+  return key.in_flight == 0 ||
+         (key.node == node && key.term == operation.term && key.last_sent < operation.sequence);
 }
 
 void WriteOrder::sent(const Operation& operation, uint32_t node) {
@@ -45,6 +46,7 @@ void WriteOrder::sent(const Operation& operation, uint32_t node) {
   Key& key = keys_.at(operation.order_key());
   ++key.in_flight;
   key.node = node;
+  key.term = operation.term;
   key.last_sent = operation.sequence;
 }
 

@@ -38,6 +38,7 @@ class WriteOrder {
     uint32_t writes = 0;
     uint32_t in_flight = 0;
     uint32_t node = 0;  // has all writes in flight
+    uint64_t term = 0;  // that they name; the node may refuse one term and accept the next
     // Values of Operation::sequence.
     uint64_t last_sent = 0;
     uint64_t last_effective = 0;

@@ -57,7 +57,18 @@ void Feed::poll() {
     return exchange_->leave(key_);
   }
   if (router_->map().has_ended(group_of_shard(key_.first))) return read_to_seal();
-  exchange_->poll(key_, {prefix_, position_, receiver(false)});
+  // The receiver keeps the feed alive.
+  const auto progress = [this, generation = generation_](HistoryPosition through, uint64_t at_ns) {
+    if (generation == generation_) progressed(through, at_ns);
+  };
+  exchange_->poll(key_, {prefix_, position_, receiver(false), progress});
+}
+
+void Feed::progressed(HistoryPosition through, uint64_t current_at_ns) {
+  position_ = std::max(position_, through);
+  current_at_ns_ = std::max(current_at_ns_, current_at_ns);
+  recent_.reset(position_);
+  if (followers_ == 0) shared_from_this()->poll();
 }
 
 void Feed::read_to_seal() {

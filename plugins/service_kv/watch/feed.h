@@ -73,6 +73,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
   void restart();
   void poll();
   void polled(const ReceivedPage& page);
+  void progressed(HistoryPosition through, uint64_t current_at_ns);
   void read_to_seal();
   WatchPageReader::Done receiver(bool is_from_heir);
 

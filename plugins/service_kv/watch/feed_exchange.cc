@@ -5,25 +5,23 @@
 #include "layout/placement.h"
 
 namespace grey::kv {
-namespace {
 
-// An idle shard replies this often, which keeps tokens and behind_ms current.
-constexpr uint32_t kPollWaitMs = 1'000;
-constexpr uint64_t kPollMarginNs = 3'000'000'000;
-
-}  // namespace
-
-FeedExchange::FeedExchange(InternalCalls* calls, WatchPageReader* reader, WatchShared* shared)
-    : loop_(calls->loop()), calls_(calls), reader_(reader), shared_(shared) {
+FeedExchange::FeedExchange(Router* router, WatchPageReader* reader, WatchShared* shared)
+    : loop_(router->own_loop()),
+      calls_(router->calls()),
+      reader_(reader),
+      shared_(shared),
+      leader_polls_(router, reader) {
   shared->exchanges[loop_->index()] = this;
 }
 
 void FeedExchange::poll(const AreaKey& key, FeedPoll poll) {
   if (stopped_) return;
-  pending_[key] = {++last_id_, std::move(poll.done)};
+  pending_[key] = {++last_id_, std::move(poll.done), std::move(poll.progress)};
   send(home_of(key), [key, from = loop_->index(), id = last_id_, prefix = std::move(poll.prefix),
                       after = poll.after](FeedExchange* home) {
-    home->node_feed(key)->poll(from, {prefix, after, home->reply_to(from, key, id)});
+    home->node_feed(key)->poll(
+        from, {prefix, after, home->reply_to(from, key, id), home->progress_to(from, key, id)});
   });
 }
 
@@ -50,11 +48,8 @@ uint32_t FeedExchange::home_of(const AreaKey& key) const {
 NodeFeed* FeedExchange::node_feed(const AreaKey& key) {
   std::shared_ptr<NodeFeed>& feed = node_feeds_[key];
   if (feed) return feed.get();
-  feed = std::make_shared<NodeFeed>(loop_, [this, key](FeedPoll poll) {
-    reader_->read(OperationKind::watch_changes, key.first,
-                  {key.second, {poll.prefix}, poll.after, UINT64_MAX, kPollWaitMs},
-                  loop_->now_ns() + kPollWaitMs * kNsPerMs + kPollMarginNs, std::move(poll.done));
-  });
+  feed = std::make_shared<NodeFeed>(
+      loop_, [this, key](FeedPoll poll) { leader_polls_.ask(key, std::move(poll)); });
   return feed.get();
 }
 
@@ -62,6 +57,17 @@ WatchPageReader::Done FeedExchange::reply_to(uint32_t loop, const AreaKey& key, 
   return [this, loop, key, id](ReceivedPage page) {
     send(loop, [key, id, page = std::move(page)](FeedExchange* origin) mutable {
       origin->replied(key, id, std::move(page));
+    });
+  };
+}
+
+FeedPoll::Progress FeedExchange::progress_to(uint32_t loop, const AreaKey& key, uint64_t id) {
+  return [this, loop, key, id](HistoryPosition through, uint64_t current_at_ns) {
+    send(loop, [key, id, through, current_at_ns](FeedExchange* origin) {
+      const auto found = origin->pending_.find(key);
+      if (found == origin->pending_.end() || found->second.id != id) return;
+      const FeedPoll::Progress progress = found->second.progress;  // the call may erase it
+      progress(through, current_at_ns);
     });
   };
 }

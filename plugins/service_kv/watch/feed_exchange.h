@@ -10,17 +10,19 @@
 #include <vector>
 
 #include "watch/area_directory.h"
+#include "watch/leader_polls.h"
 #include "watch/node_feed.h"
 
 namespace grey::kv {
 
-// On the loop of `calls`. The arguments outlive stop().
+// On the router's loop. The arguments outlive stop().
 class FeedExchange {
  public:
   // Adds itself to `shared`. Those of all loops are created before any is used.
-  FeedExchange(InternalCalls* calls, WatchPageReader* reader, WatchShared* shared);
+  FeedExchange(Router* router, WatchPageReader* reader, WatchShared* shared);
 
   // The reply comes later, unless another poll of the key or stop() comes first.
+  // The poll must have a `progress`.
   void poll(const AreaKey& key, FeedPoll poll);
   // This loop no longer polls the key.
   void leave(const AreaKey& key);
@@ -34,12 +36,14 @@ class FeedExchange {
   struct Pending {
     uint64_t id = 0;
     WatchPageReader::Done done;
+    FeedPoll::Progress progress;
   };
 
   uint32_t home_of(const AreaKey& key) const;
   NodeFeed* node_feed(const AreaKey& key);
   WatchPageReader::Done reply_to(uint32_t loop, const AreaKey& key, uint64_t id);
   void replied(const AreaKey& key, uint64_t id, ReceivedPage page);
+  FeedPoll::Progress progress_to(uint32_t loop, const AreaKey& key, uint64_t id);
   void send(uint32_t loop, Message message);
   void flush();
   void receive(const std::vector<Message>& messages);
@@ -48,6 +52,7 @@ class FeedExchange {
   InternalCalls* const calls_;
   WatchPageReader* const reader_;
   const WatchShared* const shared_;
+  LeaderPolls leader_polls_;
   std::map<AreaKey, Pending> pending_;
   uint64_t last_id_ = 0;
   std::map<AreaKey, std::shared_ptr<NodeFeed>> node_feeds_;

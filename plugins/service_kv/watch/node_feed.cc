@@ -10,6 +10,8 @@ constexpr uint64_t kMaxLagBytes = 512 << 10;
 // While only the keys of others change, a subscriber gets an empty page after this time.
 constexpr uint64_t kProgressAfterNs = 150'000'000;
 constexpr uint64_t kUnsharedNs = 10'000'000'000;
+// Per poll. It limits the messages that queue for a stalled loop.
+constexpr uint32_t kMaxProgressCalls = 30;
 
 bool has_key_with(const ReceivedSet& set, const std::string& prefix) {
   return std::ranges::any_of(
@@ -60,12 +62,13 @@ void NodeFeed::poll_leader() {
     const auto self = weak.lock();
     if (self && generation == self->generation_) self->polled(std::move(page));
   };
-  ask_leader_({prefix_, position_, replied});
+  ask_leader_({prefix_, position_, replied, nullptr, is_quiet_});
 }
 
 void NodeFeed::polled(ReceivedPage page) {
   polling_ = false;
   caught_up_ = page.code == KvCode::ok && !page.head.more;
+  is_quiet_ = caught_up_ && page.sets.empty();
   if (page.code != KvCode::ok) {
     // A later position may still be readable.
     for (auto& [id, each] : subscribers_) {
@@ -97,6 +100,12 @@ void NodeFeed::serve(Subscriber* subscriber, bool even_if_empty) {
   }
   poll.after = std::max(poll.after, position_);
   if (page.sets.empty() && !even_if_empty) return;
+  if (page.sets.empty() && poll.progress && loop_->now_ns() >= unshared_until_ns_ &&
+      subscriber->progress_calls < kMaxProgressCalls) {
+    ++subscriber->progress_calls;
+    subscriber->reply_at_ns = loop_->now_ns() + kProgressAfterNs;
+    return poll.progress(poll.after, current_at_ns_);
+  }
   page.head.through = poll.after;
   page.current_at_ns = current_at_ns_;
   std::exchange(poll.done, nullptr)(std::move(page));

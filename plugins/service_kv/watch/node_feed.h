@@ -1,5 +1,5 @@
 // Follows one area of one shard for all loops of a node, with one long poll at the shard's leader.
-// Loops ask for each page, so nothing queues for a slow loop.
+// Loops ask for each page, so no events queue for a slow loop.
 #ifndef GREY_SERVICE_KV_NODE_FEED_H_
 #define GREY_SERVICE_KV_NODE_FEED_H_
 
@@ -18,9 +18,14 @@ namespace grey::kv {
 
 // Asks for the changes after a position. The reply may also have keys without the prefix.
 struct FeedPoll {
+  using Progress = std::function<void(HistoryPosition through, uint64_t current_at_ns)>;
+
   std::string prefix;
   HistoryPosition after = 0;
   WatchPageReader::Done done;
+  // If set, it may be called in place of a reply without events, and the poll then continues.
+  Progress progress = nullptr;
+  bool is_quiet = false;  // the previous reply had no events
 };
 
 inline void keep_common_prefix(std::string* prefix, const std::string& other) {
@@ -44,6 +49,7 @@ class NodeFeed : public std::enable_shared_from_this<NodeFeed> {
   struct Subscriber {
     FeedPoll poll;  // `done` is set while it waits for this feed
     uint64_t reply_at_ns = 0;
+    uint32_t progress_calls = 0;
   };
 
   void poll_leader();
@@ -60,6 +66,7 @@ class NodeFeed : public std::enable_shared_from_this<NodeFeed> {
   uint64_t current_at_ns_ = 0;
   uint64_t unshared_until_ns_ = 0;  // each subscriber's poll goes to the leader
   bool caught_up_ = false;          // the last reply has reached the end of the history
+  bool is_quiet_ = false;           // and had no events
   bool polling_ = false;
   uint64_t generation_ = 0;  // the reply to a poll of an earlier one is ignored
 };

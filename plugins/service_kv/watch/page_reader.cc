@@ -1,7 +1,9 @@
 #include "watch/page_reader.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "grey/glue/mark.h"
 #include "layout/placement.h"
 #include "watch/watch_shared.h"
 
@@ -10,13 +12,57 @@ namespace {
 
 constexpr uint32_t kTurnsPerShard = 2;
 
+uint64_t current_at_of(const WatchPage& head, uint64_t sent_ns) {
+  // The leader's clock measured the wait, and it may run faster than this node's.
+  const uint64_t waited_ns = head.waited_ms * kNsPerMs * 2 / 3;
+  return moment_of(head.age_ms, sent_ns + waited_ns);
+}
+
+ReceivedPage with_time(ReceivedPage page, uint64_t current_at_ns) {
+  if (page.code == KvCode::ok && !page.head.more) page.current_at_ns = current_at_ns;
+  return page;
+}
+
 }  // namespace
 
 void WatchPageReader::read(OperationKind kind, uint32_t shard, const WatchRead& read,
                            uint64_t deadline_ns, Done done) {
-  calls_->call({kind, group_of_shard(shard), encode_watch_read(read), deadline_ns},
-               [this, sent_ns = calls_->loop()->now_ns(), done = std::move(done)](
-                   const Operation& answer) { done(decode(answer, sent_ns)); });
+  calls_->call(
+      {kind, group_of_shard(shard), encode_watch_read(read), deadline_ns},
+      [this, sent_ns = calls_->loop()->now_ns(), done = std::move(done)](const Operation& answer) {
+        if (answer.code != KvCode::ok) return done({answer.code, answer.message});
+        ReceivedPage page = decode(answer.value.view());
+        const uint64_t current_at_ns = current_at_of(page.head, sent_ns);
+        done(with_time(std::move(page), current_at_ns));
+      });
+}
+
+void WatchPageReader::read_parts(uint32_t shard, const WatchRead& read, uint64_t deadline_ns,
+                                 std::function<void(size_t, std::optional<ReceivedPage>)> done) {
+  auto replied = [this, count = read.parts.size(), sent_ns = calls_->loop()->now_ns(),
+                  done = std::move(done)](const Operation& answer) {
+    WatchPage joint;
+    KvCode code = answer.code;
+    if (code == KvCode::ok && !decode_watch_page(answer.value.view(), &joint))
+      code = KvCode::internal;
+    const uint64_t current_at_ns = current_at_of(joint, sent_ns);
+    for (size_t i = 0; i < count; ++i) {
+      const auto news = std::ranges::find(joint.sets, i, &PositionedSet::position);
+      if (code != KvCode::ok) {
+        done(i, ReceivedPage{code, answer.message});
+      } else if (news == joint.sets.end()) {
+        done(i, ReceivedPage{code, "", {joint.through}, {}, current_at_ns});
+      } else if (news->set.size == 0) {
+        done(i, std::nullopt);
+      } else {
+        GREY_MARK("joint poll: a part has events");
+        done(i, with_time(decode(news->set), current_at_ns));
+      }
+    }
+  };
+  calls_->call(
+      {OperationKind::watch_changes, group_of_shard(shard), encode_watch_read(read), deadline_ns},
+      std::move(replied));
 }
 
 void WatchPageReader::assign_serials(ReceivedPage* page) {
@@ -42,10 +88,9 @@ void WatchPageReader::start_turns(uint32_t shard) {
   }
 }
 
-ReceivedPage WatchPageReader::decode(const Operation& answer, uint64_t sent_ns) {
-  if (answer.code != KvCode::ok) return {answer.code, answer.message};
+ReceivedPage WatchPageReader::decode(ByteView encoded) {
   ReceivedPage page;
-  if (!decode_watch_page(answer.value.view(), &page.head)) return {KvCode::internal};
+  if (!decode_watch_page(encoded, &page.head)) return {KvCode::internal};
   if (page.head.compacted) return {kCompacted};
   for (const auto& [position, bytes] : std::exchange(page.head.sets, {})) {
     ReceivedSet& set = page.sets.emplace_back();
@@ -54,11 +99,6 @@ ReceivedPage WatchPageReader::decode(const Operation& answer, uint64_t sent_ns) 
     if (!decode_change_set(set.bytes.view(), &set)) return {KvCode::internal};
   }
   assign_serials(&page);
-  if (!page.head.more) {
-    // The leader's clock measured the wait, and it may run faster than this node's.
-    const uint64_t waited_ns = page.head.waited_ms * kNsPerMs * 2 / 3;
-    page.current_at_ns = moment_of(page.head.age_ms, sent_ns + waited_ns);
-  }
   return page;
 }
 

@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,9 @@ class WatchPageReader {
   // `done` is called once, later.
   void read(OperationKind kind, uint32_t shard, const WatchRead& read, uint64_t deadline_ns,
             Done done);
+  // For a joint poll. `done` is called for each part, with nothing if the part must ask alone.
+  void read_parts(uint32_t shard, const WatchRead& read, uint64_t deadline_ns,
+                  std::function<void(size_t part, std::optional<ReceivedPage>)> done);
   // For a page that another loop has read, because KvEvent::serial is unique only within a loop.
   void assign_serials(ReceivedPage* page);
 
@@ -59,7 +63,7 @@ class WatchPageReader {
   };
 
   void start_turns(uint32_t shard);
-  ReceivedPage decode(const Operation& answer, uint64_t sent_ns);
+  ReceivedPage decode(ByteView encoded);
 
   InternalCalls* const calls_;
   std::map<uint32_t, Turns> turns_;

@@ -10,6 +10,7 @@ namespace {
 constexpr uint64_t kWatchTickNs = 500'000'000;
 // For tokens that expire while their watches are idle. Each delivery checks the permission too.
 constexpr uint64_t kIdleVisitNs = 4'000'000'000;
+constexpr uint64_t kRenewalChecksPerRetention = 32;
 // A delivery costs a socket write per watcher, however few its events. A pause after a wide fan-out
 // makes the next one carry more, and leaves the loop to other requests meanwhile.
 constexpr uint64_t kPausePerWatchNs = 150'000;
@@ -105,6 +106,9 @@ void WatchHub::run() noexcept {
     visit_at_ns_ = now_ns + kIdleVisitNs;
     for (const auto& watch : all_watches()) draining ? watch->end(KvCode::starting) : watch->tick();
   }
+  if (now_ns < renew_at_ns_ && !watches_.empty()) return tick_->arm(now_ns + kWatchTickNs);
+  renew_at_ns_ = now_ns + std::min(kIdleVisitNs,
+                                   shared_->retention_ms * kNsPerMs / kRenewalChecksPerRetention);
   std::erase_if(feeds_, [](const auto& each) { return each.second.expired(); });
   if (watches_.empty()) {
     tick_ = {};

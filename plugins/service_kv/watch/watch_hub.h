@@ -49,9 +49,10 @@ class WatchHub final : private FeedObserver, private Task {
   const std::function<uint64_t()> rules_version_;
   uint64_t visited_rules_ = 0;
   uint64_t visit_at_ns_ = 0;
+  uint64_t renew_at_ns_ = 0;
   WatchPageReader reader_{router_->calls()};
   AreaDirectory areas_{router_, &reader_, shared_};
-  FeedExchange exchange_{router_->calls(), &reader_, shared_};
+  FeedExchange exchange_{router_, &reader_, shared_};
   std::map<uint64_t, Watch*> watches_;  // by id
   uint64_t last_id_ = 0;
   WatchIndex index_;
