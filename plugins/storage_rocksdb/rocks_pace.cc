@@ -13,6 +13,7 @@ namespace {
 
 constexpr int64_t kRefillMicroseconds = 10'000;  // small steps: the disk's queue stays short
 constexpr uint64_t kSecondsForPending = 120;
+constexpr uint64_t kBacklogBytes = uint64_t{32} << 30;  // RocksDB slows writes at twice that
 
 }  // namespace
 
@@ -46,6 +47,7 @@ void CompactionPace::adapt(rocksdb::DB* db) {
   merge_memory_->set_unflushed_memtables(unflushed);
   const uint64_t count = std::strtoull(tables.c_str(), nullptr, 10);
   hurries_ = count >= kTablesToHurry;
+  is_behind_ = hurries_ || pending >= kBacklogBytes;
   const uint64_t least = merge_memory_->set_tables(count) >= 0.5 ? 3 * least_ : least_;
   limiter_->SetBytesPerSecond(static_cast<int64_t>(std::max(least, pending / kSecondsForPending)));
 }

@@ -31,6 +31,7 @@ class CompactionPace final : public rocksdb::RateLimiter, public rocksdb::EventL
   CompactionPace(uint64_t bytes_per_second, std::shared_ptr<MergeMemory> merge_memory);
 
   MergeMemory& merge_memory() const { return *merge_memory_; }
+  bool is_behind() const { return is_behind_; }  // see StorageBacklog
 
   void OnMemTableSealed(const rocksdb::MemTableInfo& info) override;
   void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) override;
@@ -58,6 +59,7 @@ class CompactionPace final : public rocksdb::RateLimiter, public rocksdb::EventL
   const std::unique_ptr<rocksdb::RateLimiter> limiter_;
   std::mutex adapt_mutex_;  // so that an older table count cannot replace a newer one
   std::atomic<bool> hurries_ = false;
+  std::atomic<bool> is_behind_ = false;
 };
 
 }  // namespace grey::rocks

@@ -57,6 +57,20 @@ TEST_F(CompactionPaceTest, HoldsBackNothingWhereWritesWouldSoonBeSlowed) {
   EXPECT_TRUE(holds_back(Env::IO_LOW));
 }
 
+TEST_F(CompactionPaceTest, ReportsABacklogBeforeWritesAreSlowed) {
+  const auto is_behind = [this] {
+    EXPECT_TRUE(db_->PauseBackgroundWork().ok());  // waits for the listeners
+    EXPECT_TRUE(db_->ContinueBackgroundWork().ok());
+    return static_cast<rocks::CompactionPace&>(*options_.rate_limiter).is_behind();
+  };
+  make_tables(rocks::kTablesToHurry - 1);
+  EXPECT_FALSE(is_behind());
+  make_tables(1);
+  EXPECT_TRUE(is_behind());
+  ASSERT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
+  EXPECT_FALSE(is_behind());
+}
+
 TEST_F(CompactionPaceTest, ThrottlesLargeWritesWhileTablesOfLargeValuesWait) {
   auto& memory = static_cast<rocks::CompactionPace&>(*options_.rate_limiter).merge_memory();
   const std::string value(8 << 20, 'v');

@@ -18,6 +18,7 @@ RocksStorage::RocksStorage(Host* host)
   expose(StorageIntegrity::kInterfaceId, &integrity_);
   expose(StorageSpace::kInterfaceId, &space_);
   expose(StorageThrottle::kInterfaceId, &throttle_);
+  expose(StorageBacklog::kInterfaceId, &backlog_);
   expose(Maintenance::kInterfaceId, &upkeep_);
   expose(Salvage::kInterfaceId, upkeep_.salvage());
 }
@@ -35,6 +36,7 @@ Status RocksStorage::start(ErrorText* error) noexcept {
   }
   rocksdb::Options options = make_options(host()->config());
   throttle_.pace = std::static_pointer_cast<CompactionPace>(options.rate_limiter);
+  backlog_.pace = throttle_.pace;
   log_line(host(), LogLevel::info, "block_cache is ",
            size_text(block_cache_bytes(host()->config())), " and write_buffer is ",
            size_text(options.write_buffer_size), "; background_jobs is ",

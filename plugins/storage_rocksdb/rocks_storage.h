@@ -4,6 +4,7 @@
 
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
+#include "grey/storage_backlog.h"
 #include "grey/storage_integrity.h"
 #include "grey/storage_sizes.h"
 #include "grey/storage_throttle.h"
@@ -101,8 +102,16 @@ class RocksStorage final : public PluginBase {
     std::shared_ptr<CompactionPace> pace;  // set by start()
   };
 
+  struct Backlog final : InterfaceOf<StorageBacklog> {
+    using InterfaceOf::InterfaceOf;
+    uint32_t is_behind() noexcept override { return pace->is_behind() ? 1 : 0; }
+
+    std::shared_ptr<CompactionPace> pace;  // set by start()
+  };
+
   RocksEngine engine_;
   Throttle throttle_{this};
+  Backlog backlog_{this};
   Face face_;
   Sizes sizes_;
   RocksKeyCounts key_counts_{this, &engine_};

@@ -5,8 +5,10 @@ import json
 import platform
 import random
 import shutil
+import threading
 import unittest
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from access_fixture import PATIENCE_S, AccessCluster
@@ -136,6 +138,32 @@ class Engines(SplitTest):
 
 
 class Jobs(SplitTest):
+    def test_writers_do_not_outrun_a_slow_split(self):
+        self.start(1, shards=1)
+        self.start_slow_split()
+        stop = threading.Event()
+
+        def write(key):
+            """Returns whether the split ended before 64 MiB were written."""
+            with self.node.client(PATIENCE_S) as client:
+                for _ in range(1024):
+                    value = random.randbytes(64 << 10)
+                    response = client.put(key, value)
+                    self.assertEqual(response.status, 200, response)
+                    self.stored[key] = (value, response.etag)
+                    if stop.wait(0.01):
+                        return True
+            return False
+
+        with ThreadPoolExecutor(8) as pool:
+            writers = pool.map(write, [f"hot-{number}" for number in range(8)])
+            try:
+                self.wait_for_shards([1, 2])
+            finally:
+                stop.set()
+            self.assertTrue(all(writers))
+        self.assert_intact()
+
     def test_refusals(self):
         cluster = self.start(1)
         for body in ({}, {"shard": -1}, {"shard": "0"}, {"shard": 0, "dryrun": True}, {"shard": 0, "dry_run": 1},

@@ -247,6 +247,7 @@ grey_add_split_mutant_test(commits_early 1 watch "committed too early")
 grey_add_split_mutant_test(applies_after_seal 4 watch "two groups serve a slot")
 grey_add_split_mutant_test(foretells_behind_seal 1 keys "pipeline out of order" "not linearizable")
 grey_add_split_mutant_test(journal_omits_erases 1 watch "a child differs")
+grey_add_split_mutant_test(skips_page 1 watch "a child differs")
 grey_add_split_mutant_test(restarts_revisions 1 watch "a revision falls")
 grey_add_split_mutant_test(forgets_sessions 1 watch "written twice")
 grey_add_split_mutant_test(reorders_writes 21 watch "pipeline out of order")
@@ -255,7 +256,8 @@ grey_add_split_mutant_test(revoke_omits_sibling 33 watch "outlives the revoke")
 grey_add_split_mutant_test(watch_forks_early 1 watch "missed")
 grey_add_split_mutant_test(forgets_areas 1 watch "missed" "compacted although")
 grey_add_sim_test(sim_smoke_splits greysim --seeds 21..32 --nodes both --target kv --clients combined
-  --splits always --require-mark "split: sim: a child" --require-mark "split: sim: a write")
+  --splits always --require-mark "split: sim: a child" --require-mark "split: sim: a write"
+  --require-mark "split: several pages")
 grey_test_needs(sim_smoke_splits api_resp)
 
 # The same seed gives the same run to the last byte, also with the plugins as shipped.

@@ -89,6 +89,7 @@ void DurableEngine::replace(uint32_t partition, EnginePartition content) {
 }
 
 Object* DurableEngine::query(const char* interface_id) noexcept {
+  if (std::string_view(interface_id) == StorageBacklog::kInterfaceId) return &backlog_;
   const bool wants_sizes = std::string_view(interface_id) == StorageSizes::kInterfaceId;
   return wants_sizes && !garbage_bytes.empty() ? &sizes_ : nullptr;
 }

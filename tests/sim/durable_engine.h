@@ -9,6 +9,7 @@
 #include <string>
 
 #include "grey/storage.h"
+#include "grey/storage_backlog.h"
 #include "grey/storage_sizes.h"
 #include "grey/testkit/service.h"
 #include "grey/testkit/sim_process.h"
@@ -67,6 +68,10 @@ class DurableEngine final : public testkit::Service<Storage> {
     uint64_t partition_bytes(uint32_t partition) noexcept override;
     DurableEngine* engine;
   };
+  struct Backlog final : testkit::Service<StorageBacklog> {
+    uint32_t is_behind() noexcept override { return ++calls / 8 % 2; }
+    uint32_t calls = 0;
+  };
 
   // Switches the partition to a new generation, durably.
   void replace(uint32_t partition, EnginePartition content);
@@ -75,6 +80,7 @@ class DurableEngine final : public testkit::Service<Storage> {
   EnginePartitions* flushed_;
   EnginePartitions current_;
   Sizes sizes_{this};
+  Backlog backlog_;
 };
 
 }  // namespace grey::sim

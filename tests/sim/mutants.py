@@ -157,6 +157,9 @@ SERVICE_MUTANTS = {
         "OLD if (BUG && for_split && operation.kind == WriteKind::erase) continue;"),
     "split_restarts_revisions": (
         "shard/split_load.cc", "raise_revision(context, load.seal_revision)", "BUG ? context.revision() : OLD"),
+    # A child takes a page although an earlier one of the round was lost.
+    "split_skips_page": (
+        "shard/split_load.cc", "command.from == intake.cursor", "(OLD || (BUG && command.from > intake.cursor))"),
     "split_forgets_sessions": (
         "shard/inheritance.cc", "kind == kinds.session || kind == kinds.session_names", "(!BUG && (OLD))"),
     # A write for a child overtakes those that still wait at the parent.

@@ -31,7 +31,7 @@ struct Split {
   bool failed = false;         // it was abandoned, and another attempt would fail too
   uint64_t epoch = 0;          // of the cluster, when it was planned
   uint64_t job = 0;            // that it belongs to
-  uint64_t bytes = 0;          // of the parent, as estimated when it was planned
+  uint64_t bytes = 0;          // of the parent, as estimated when planned or abandoned
   uint64_t seal_revision = 0;  // the parent's last, once committed; the children's are higher
   uint64_t changed_ms = 0;     // the wall time at which it entered the phase
   std::string note = {};       // why it was cancelled or abandoned

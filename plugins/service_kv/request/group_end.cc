@@ -16,6 +16,7 @@ bool is_final(KvCode code) {
 void GroupRoute::proposal_resolved(Operation* operation, ProposalOutcome outcome,
                                    Status why) noexcept {
   replica_.lock_queue().leave(operation);
+  replica_.split_throttle().resolved(operation);
   replica_.large_writes().resolved(*operation, host_->loop()->now_ns());
   if (operation->write().abandoned) {
     unlink(operation);

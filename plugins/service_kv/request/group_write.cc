@@ -76,6 +76,13 @@ WaitReason GroupRoute::propose(Operation* operation) {
     complete(operation, kKeyLocked);
     return WaitReason::none;
   }
+  const SplitAdmission turn = replica_.split_throttle().admit(*operation, host_->loop()->now_ns());
+  if (turn == SplitAdmission::wait) return WaitReason::split;
+  if (turn == SplitAdmission::refuse) {
+    operation->message = "writes outrun the split of this shard; nothing was written. Retry later";
+    complete(operation, KvCode::busy);
+    return WaitReason::none;
+  }
   LockQueue& locks = replica_.lock_queue();
   switch (locks.admit(operation, replica_.machine()->txns().table(), host_->loop()->now_ns())) {
     case LockAdmission::proceed:
@@ -107,6 +114,7 @@ WaitReason GroupRoute::propose(Operation* operation) {
   operation->timeline.enter(Phase::replication, host_->loop()->now_ns());
   order_.sent(*operation, host_->topology().own_number);
   locks.proposed(operation);
+  replica_.split_throttle().proposed(operation, host_->loop()->now_ns());
   const BufferRef payload = command.ref();
   replica_.group()->propose(&payload, operation);
   // Writes that wait for a lock can follow its resolve at once.

@@ -42,8 +42,9 @@ struct RewriteSize {
 };
 
 struct WriteProgress {
-  bool doubtful = false;   // an earlier attempt may have been applied, or may still be
-  bool abandoned = false;  // the client has its response, but the group still holds the proposal
+  bool doubtful = false;     // an earlier attempt may have been applied, or may still be
+  bool abandoned = false;    // the client has its response, but the group still holds the proposal
+  int32_t split_credit = 0;  // reserved at the SplitThrottle
   uint64_t gate_limit_ns = 0;  // when it stops waiting at the LargeWriteGate; 0: it has not waited
   uint64_t order_key = 0;      // see WriteOrder; 0: it is unordered
   std::unique_ptr<WriteClaims> claims;

@@ -185,6 +185,7 @@ void ShardReplica::machine_sessions(const SessionCounts& counts) noexcept {
 
 void ShardReplica::machine_journal(JournalSize size) noexcept {
   const JournalSize reported = std::exchange(reported_journal_, size);
+  if (size.bytes > reported.bytes) split_throttle_.journal_grew(size.bytes - reported.bytes);
   if (size != reported) host_->journal_resized(reported, size);
 }
 

@@ -14,6 +14,7 @@
 #include "request/replica_health.h"
 #include "request/report.h"
 #include "request/route_host.h"
+#include "request/split_throttle.h"
 #include "request/time_keeper.h"
 #include "request/txn_shared.h"
 #include "request/write_gate.h"
@@ -71,6 +72,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   WriteGate& gate() { return gate_; }
   LockQueue& lock_queue() { return lock_queue_; }
   LargeWriteGate& large_writes() { return large_writes_; }
+  SplitThrottle& split_throttle() { return split_throttle_; }
   const StuckLocks& stuck_locks() const { return lock_keeper_.stuck(); }  // of a leader
   std::string problem() const;                                            // empty: none
   bool engine_is_full() const { return machine_ && machine_->engine_is_full(); }
@@ -168,6 +170,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   LargeWriteGate large_writes_{query_interface<StorageThrottle>(host_->storage()),
                                host_->rewrite_budget(), host_->calls(),
                                [this] { observer_->replica_unblocked(); }};
+  SplitThrottle split_throttle_{[this] { observer_->replica_unblocked(); }};
   LockKeeper lock_keeper_{host_, group_number_, &lock_queue_};
   ReplayGate replay_;
   GroupStatus status_{};

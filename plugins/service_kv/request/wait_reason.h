@@ -14,7 +14,7 @@ enum class WaitReason : uint8_t {
   earlier_write,  // to the same key; see WriteOrder
   locks,          // see LockQueue
   backup,         // see WriteGate
-  split,          // the parent is sealed, or the child does not serve yet
+  split,          // the parent is sealed, the child does not serve yet, or see SplitThrottle
   large_write,    // see LargeWriteGate
   clock,          // the shard's clock has not started, or lacks its feature level
   reply_backlog,  // earlier replies to the node that asked are still unsent

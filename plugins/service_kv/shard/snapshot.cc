@@ -6,9 +6,11 @@
 
 #include "grey/glue/bytes.h"
 #include "grey/glue/crc32c.h"
+#include "grey/glue/mark.h"
 #include "grey/glue/ref.h"
 #include "grey/glue/wire.h"
 #include "shard/data_fault.h"
+#include "shard/engine_backlog.h"
 #include "shard/state_machine.h"
 
 namespace grey::kv {
@@ -76,8 +78,14 @@ constexpr size_t kProgressHeaderBytes = 8 + 4;
 
 class Writer final : public Implements<SnapshotWriter>, private Completion {
  public:
-  Writer(Loop* loop, Ref<StorageImport> import, AppliedState state, KvMachine* machine)
-      : loop_(loop), import_(std::move(import)), state_(state), machine_(machine) {
+  // `yields_to` may be null.
+  Writer(Loop* loop, Ref<StorageImport> import, AppliedState state, KvMachine* machine,
+         Storage* yields_to)
+      : loop_(loop),
+        import_(std::move(import)),
+        state_(state),
+        machine_(machine),
+        yields_to_(yields_to) {
     const ByteView kept = import_->progress();
     if (kept.size < kProgressHeaderBytes) return;
     WireReader reader({kept.data, kProgressHeaderBytes});
@@ -92,6 +100,12 @@ class Writer final : public Implements<SnapshotWriter>, private Completion {
   }
 
   void write(ByteView chunk, uint32_t checksum, Completion* done) noexcept override {
+    if (yields_to_ && loop_->now_ns() < yield_until_ns_ && has_compaction_backlog(yields_to_)) {
+      GREY_MARK("snapshot: an import yields to compactions");
+      begin(done, false);
+      return post_result(make_status(StatusCode::busy));
+    }
+    yield_until_ns_ = loop_->now_ns() + chunk.size * 1'000'000'000 / kBacklogCopyRate;
     Status status = decode_snapshot_chunk(chunk, &items_);
     std::string_view last = last_key_;
     bool any = any_;
@@ -162,6 +176,8 @@ class Writer final : public Implements<SnapshotWriter>, private Completion {
   Ref<StorageImport> import_;
   const AppliedState state_;
   KvMachine* machine_;
+  Storage* const yields_to_;
+  uint64_t yield_until_ns_ = 0;
   Posted posted_{this};
   std::vector<ScanItem> items_;
   SnapshotProgress next_{};    // of the chunk that is being written
@@ -187,11 +203,12 @@ Status open_snapshot_reader(Loop* loop, Storage* storage, uint32_t partition,
 }
 
 Status open_snapshot_writer(Loop* loop, Storage* storage, uint32_t partition, AppliedState state,
-                            ByteView label, KvMachine* machine, SnapshotWriter** out) {
+                            ByteView label, KvMachine* machine, bool yields, SnapshotWriter** out) {
   StorageImport* import = nullptr;
   const Status status = storage->begin_import(partition, state.index, state.term, label, &import);
   if (!status.ok()) return status;
-  *out = make_ref<Writer>(loop, Ref<StorageImport>::adopt(import), state, machine).detach();
+  Storage* engine = yields ? storage : nullptr;
+  *out = make_ref<Writer>(loop, Ref<StorageImport>::adopt(import), state, machine, engine).detach();
   return status;
 }
 

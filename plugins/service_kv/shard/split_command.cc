@@ -43,7 +43,11 @@ void read_split_load(WireReader* reader, SplitCommand* out) {
 }  // namespace
 
 Buffer encode_split_command(const SplitCommand& command) {
+  constexpr uint64_t kFixedBytes = 64;  // an upper bound
+  uint64_t size = kFixedBytes + command.from.size() + command.to.size() + command.tables.size();
+  for (const ScanItem& record : command.records) size += 8 + record.key.size + record.value.size;
   std::string bytes;
+  bytes.reserve(size);
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(CommandType::split));
   writer.number(kSplitCommandVersion);

@@ -91,6 +91,7 @@ class InheritedWrites {
 // Replayed pieces are also stored, because a backup chain may not have read them yet.
 Status load_records(const ApplyContext& context, const SplitCommand& load) {
   std::vector<WriteOp> writes;
+  writes.reserve(load.records.size());
   std::string journal;
   for (const ScanItem& record : load.records) {
     writes.push_back({WriteKind::put, 0, record.key, record.value});

@@ -351,8 +351,11 @@ Status KvMachine::begin_install(AppliedState state, ByteView label, SnapshotWrit
   if (batch_.has_reads_in_flight() || !observer_->prepare_install()) {
     return make_status(StatusCode::busy);
   }
-  return open_snapshot_writer(engine_.loop(), engine_.storage(), engine_.partition(), state, label,
-                              this, out);
+  // The last attempt may have been too slow for the sender's log, so the next does not yield.
+  const Status status = open_snapshot_writer(engine_.loop(), engine_.storage(), engine_.partition(),
+                                             state, label, this, !has_unfinished_install_, out);
+  if (status.ok()) has_unfinished_install_ = true;
+  return status;
 }
 
 ByteView KvMachine::installed_label() noexcept {
@@ -363,6 +366,7 @@ void KvMachine::installed(AppliedState state) noexcept {
   applied_ = state;
   position_ = revision_at(state.term, state.index);
   intake_is_written_ = false;
+  has_unfinished_install_ = false;
   observer_->machine_installed();
   batch_.forget_full_engine();
   for_each_part([](auto& part) { part.invalidate(); });

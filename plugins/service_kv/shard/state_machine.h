@@ -190,6 +190,8 @@ class KvMachine final : public StateMachine, private BatchOwner {
       [this] { batch_.out_of_retries() ? batch_cancelled() : resume(open_view()); }};
   Ref<Timer> view_timer_;
   uint64_t view_by_ns_ = 0;
+
+  bool has_unfinished_install_ = false;
 };
 
 }  // namespace grey::kv

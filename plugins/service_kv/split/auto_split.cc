@@ -1,7 +1,9 @@
 #include "split/auto_split.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <utility>
 
 #include "grey/glue/memory_share.h"
 #include "split/split_edits.h"
@@ -33,9 +35,13 @@ std::set<uint32_t> shards_to_leave_alone(const SplitPlanner& planner, uint64_t n
     const bool has_doubled = planner.observed(group).least_bytes / 2 >= bytes;
     if (!has_doubled && ms_between(now_ms, failed_ms) < kFailedSplitPauseMs) groups.insert(group);
   };
+  // By job and parent. The record of a failed job may be dropped before its pause ends.
+  std::map<std::pair<uint64_t, uint32_t>, uint32_t> abandoned;
   for (const auto& [children, split] : planner.state().splits) {
     const uint64_t age_ms = ms_between(now_ms, split.changed_ms);
-    if (split.failed) add_failure(split.parent, split.bytes, split.changed_ms);
+    const bool was_last_plan = split.phase == SplitPhase::abandoned &&
+                               ++abandoned[{split.job, split.parent}] >= kMaxSplitPlans;
+    if (split.failed || was_last_plan) add_failure(split.parent, split.bytes, split.changed_ms);
     if (split.phase == SplitPhase::committed ||
         (split.phase == SplitPhase::finished && age_ms < kChildSettleMs)) {
       groups.insert({children, children + 1});

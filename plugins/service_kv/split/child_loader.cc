@@ -3,16 +3,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "grey/glue/mark.h"
 #include "grey/glue/status.h"
 #include "layout/placement.h"
 #include "shard/inheritance.h"
-#include "split/parent_pages.h"
 
 namespace grey::kv {
 
 namespace {
 
-constexpr uint64_t kLoadTimeoutNs = 2'000'000'000;
+constexpr uint64_t kMinLoadTimeoutNs = 2'000'000'000;
+constexpr uint64_t kMaxLoadTimeoutNs = 10'000'000'000;
 
 std::string load_obstacle(uint32_t group, KvCode code) {
   const char* reason = code == KvCode::no_space
@@ -23,6 +24,16 @@ std::string load_obstacle(uint32_t group, KvCode code) {
 }
 
 }  // namespace
+
+struct ChildLoader::Round {
+  std::string cursor;  // of the next page
+  std::array<bool, 2> receives{};
+  std::array<bool, 2> has_failed{};
+  uint64_t weight = 0;  // see LoadWindow
+  bool has_read_all = false;
+  std::string obstacle;
+  std::vector<Async<>> calls;
+};
 
 bool ChildLoader::is_complete() const {
   return std::ranges::all_of(intakes_, [](const auto& each) { return each && each->complete; });
@@ -46,66 +57,114 @@ SplitCommand ChildLoader::load_for(uint32_t child) const {
   return {.attempt = attempt_, .parent = parent_, .slots = router_->map().slots(children_ + child)};
 }
 
-// The child that is behind gets the page, which ends where the other one is.
-Async<std::string> ChildLoader::step() {
-  is_current_ = false;
-  last_page_bytes_ = 0;
+uint64_t ChildLoader::timeout_ns() const {
+  return std::clamp(2 * router_->current_topology()->election_timeout_ns, kMinLoadTimeoutNs,
+                    kMaxLoadTimeoutNs);
+}
+
+std::string ChildLoader::lowest_cursor() const {
+  std::string lowest(1, kReplayStage + 1);
+  for (const auto& intake : intakes_) {
+    if (!intake->complete) lowest = std::min(lowest, intake->cursor);
+  }
+  return lowest;
+}
+
+std::optional<ChildLoader::Advance> ChildLoader::take_advance() {
+  if (!knows_children()) return std::nullopt;
+  const Advance sent = std::exchange(sent_, {});
+  const std::string before = std::exchange(reached_, lowest_cursor());
+  return reached_ > before ? std::optional(sent) : std::nullopt;
+}
+
+// The child that is behind gets the pages, which end where the other one is.
+Async<std::string> ChildLoader::step(uint64_t max_bytes) {
+  const uint64_t started_ns = router_->own_loop()->now_ns();
   std::vector<std::string> cursors;
   for (const auto& intake : intakes_) {
     if (intake && !intake->complete && intake->attempt == attempt_ && attempt_ != 0)
       cursors.push_back(intake->cursor);
   }
-  const Handover* parent = state_();
-  if (!knows_children() || cursors.empty() || !parent) {
-    std::string obstacle;
-    std::vector<Async<>> calls(2);
+  Round round;
+  if (!knows_children() || cursors.empty() || !state_()) {
     for (uint32_t child = 0; child < 2; ++child)
-      calls[child] = send(child, load_for(child), &obstacle);
-    co_await when_all(std::move(calls));
-    co_return obstacle;
+      round.calls.push_back(send(&round, child, encode_split_command(load_for(child))));
+  } else {
+    std::ranges::sort(cursors);
+    round.cursor = cursors.front();
+    for (uint32_t child = 0; child < 2; ++child)
+      round.receives.at(child) = intakes_.at(child)->cursor == round.cursor;
+    const std::string limit = cursors.back() != cursors.front() ? cursors.back() : "";
+    co_await send_pages(&round, limit, std::min(max_bytes, window_.bytes()));
   }
-  std::ranges::sort(cursors);
-  const std::string limit = cursors.back() != cursors.front() ? cursors.back() : "";
-  co_return co_await send_page(cursors.front(), limit, parent->phase == HandoverPhase::sealed);
+  const bool has_sent = !round.calls.empty();
+  co_await when_all(std::move(round.calls));
+
+  for (uint32_t child = 0; child < 2; ++child) {
+    if (round.has_failed.at(child)) intakes_.at(child).reset();
+  }
+  // A child ignores the pages behind one that was lost or overtaken. The next round repeats them.
+  is_current_ = round.obstacle.empty() && round.has_read_all && lowest_cursor() >= round.cursor;
+  if (!round.obstacle.empty()) {
+    window_.round_failed();
+  } else if (has_sent) {
+    window_.round_ended(round.weight, router_->own_loop()->now_ns() - started_ns, timeout_ns());
+  }
+  co_return round.obstacle;
 }
 
-Async<std::string> ChildLoader::send_page(std::string from, std::string limit, bool was_sealed) {
-  const ParentPage page = co_await read_parent_page(router_, parent_, attempt_, from, limit);
-  const Handover* parent = state_();
-  if (!page.status.ok()) {
-    router_->replica(parent_)->health().report(page.status);
-    co_return "its leader cannot read it: " + describe(page.status);
+Async<> ChildLoader::send_pages(Round* round, std::string limit, uint64_t max_bytes) {
+  const bool was_sealed = state_()->phase == HandoverPhase::sealed;
+  while (round->obstacle.empty()) {
+    const ParentPage page =
+        co_await read_parent_page(router_, parent_, attempt_, round->cursor, limit);
+    const Handover* parent = state_();
+    if (!page.status.ok()) {
+      router_->replica(parent_)->health().report(page.status);
+      round->obstacle = "its leader cannot read it: " + describe(page.status);
+    } else if (!parent || parent->attempt != attempt_) {
+      // An attempt that has ended during the read may have erased a part of the journal.
+      round->obstacle = "its leader cannot read it";
+    } else {
+      round->has_read_all = page.is_current;
+      const bool is_last = was_sealed && page.is_current;
+      if (page.next == round->cursor && !is_last) break;
+      send_page(round, page, is_last ? parent : nullptr);
+      if (page.is_current || page.next == limit || round->weight >= max_bytes) break;
+    }
   }
-  // An attempt that has ended during the read may have erased a part of the journal.
-  if (!parent || parent->attempt != attempt_) co_return "its leader cannot read it";
-  is_current_ = page.is_current;
-  const bool is_last = was_sealed && page.is_current;
-  if (page.next == from && !is_last) co_return "";
-  last_page_bytes_ = page.bytes();
-  std::string obstacle;
-  std::vector<Async<>> calls;
+}
+
+void ChildLoader::send_page(Round* round, const ParentPage& page, const Handover* sealed) {
+  if (round->weight != 0) GREY_MARK("split: several pages are in flight");
+  std::array loads{load_for(0), load_for(1)};
+  for (const ScanItem& record : page.records) {
+    const InheritedRecord inherited = classify_record(record.key);
+    for (SplitCommand& load : loads) {
+      if (inherited.belongs_to(load.slots)) load.records.push_back(record);
+    }
+  }
   for (uint32_t child = 0; child < 2; ++child) {
-    if (intakes_.at(child)->complete || intakes_.at(child)->cursor != from) continue;
-    SplitCommand load = load_for(child);
-    load.from = from;
+    if (!round->receives.at(child)) continue;
+    SplitCommand& load = loads.at(child);
+    load.from = round->cursor;
     load.to = page.next;
     load.time = router_->replica(parent_)->machine()->time();
-    for (const ScanItem& record : page.records) {
-      if (classify_record(record.key).belongs_to(load.slots)) load.records.push_back(record);
+    if (sealed) {
+      load.seal_revision = sealed->seal_revision;
+      load.tables = sealed->tables;
     }
-    if (is_last) {
-      load.seal_revision = parent->seal_revision;
-      load.tables = parent->tables;
-    }
-    calls.push_back(send(child, std::move(load), &obstacle));
+    round->calls.push_back(send(round, child, encode_split_command(load)));
   }
-  co_await when_all(std::move(calls));
-  co_return obstacle;
+  const uint64_t bytes = page.bytes();
+  (round->cursor.starts_with(kCopyStage) ? sent_.copied : sent_.replayed) += bytes;
+  round->weight += LoadWindow::weight(bytes, page.records.size());
+  round->cursor = page.next;
 }
 
-Async<> ChildLoader::send(uint32_t child, SplitCommand load, std::string* obstacle) {
-  InternalCall call{OperationKind::split, children_ + child, encode_split_command(load),
-                    router_->own_loop()->now_ns() + kLoadTimeoutNs, true};
+Async<> ChildLoader::send(Round* round, uint32_t child, Buffer load) {
+  InternalCall call{OperationKind::split, children_ + child, std::move(load),
+                    router_->own_loop()->now_ns() + timeout_ns(), true};
   const ShardReply answer = co_await router_->calls()->ask_shard(std::move(call));
   WireReader reader(answer->value.view());
   intakes_.at(child) = read_intake(&reader);
@@ -114,9 +173,8 @@ Async<> ChildLoader::send(uint32_t child, SplitCommand load, std::string* obstac
   if (answer->code == kMoved && map.children_of(children_ + child) != 0) {
     intakes_.at(child) = {.attempt = attempt_, .complete = true};
   } else if (answer->code != KvCode::ok || !reader.done()) {
-    intakes_.at(child).reset();
-    *obstacle = load_obstacle(children_ + child, answer->code);
-    is_current_ = false;
+    round->has_failed.at(child) = true;
+    round->obstacle = load_obstacle(children_ + child, answer->code);
   }
 }
 

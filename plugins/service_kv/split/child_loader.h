@@ -1,4 +1,4 @@
-// Sends a parent's records to its two children, one page at a time. The children store their own
+// Sends a parent's records to its two children, in rounds of pages. The children store their own
 // cursors, so another leader continues where this one has stopped.
 #ifndef GREY_SERVICE_KV_SPLIT_CHILD_LOADER_H_
 #define GREY_SERVICE_KV_SPLIT_CHILD_LOADER_H_
@@ -11,6 +11,8 @@
 
 #include "request/router.h"
 #include "shard/split_command.h"
+#include "split/load_window.h"
+#include "split/parent_pages.h"
 
 namespace grey::kv {
 
@@ -19,6 +21,12 @@ class ChildLoader {
  public:
   // The parent's state as its engine has it, or null if its replica can no longer be read.
   using ParentState = std::function<const Handover*()>;
+
+  // Bytes of the parent, by stage.
+  struct Advance {
+    uint64_t copied = 0;
+    uint64_t replayed = 0;
+  };
 
   // With `attempt` 0, it only asks the children for their state.
   ChildLoader(Router* router, uint32_t parent, uint32_t children, uint64_t attempt,
@@ -29,8 +37,10 @@ class ChildLoader {
         attempt_(attempt),
         state_(std::move(state)) {}
 
-  // The result is empty, or says why the step has made no progress.
-  Async<std::string> step();
+  // One round, of at least a page. The result is empty, or says why the round has failed.
+  Async<std::string> step(uint64_t max_bytes);
+  // What was sent since the last call, if the slower child has moved since then.
+  std::optional<Advance> take_advance();
 
   uint64_t attempt() const { return attempt_; }
   bool knows_children() const { return intakes_[0] && intakes_[1]; }
@@ -41,13 +51,19 @@ class ChildLoader {
   // The last step has brought both children to the end of the journal.
   bool is_current() const { return is_current_; }
   uint64_t loaded_bytes() const;
-  uint64_t last_page_bytes() const { return last_page_bytes_; }
+  const LoadWindow& window() const { return window_; }
+  uint64_t timeout_ns() const;
 
  private:
+  struct Round;
+
   SplitCommand load_for(uint32_t child) const;
-  Async<std::string> send_page(std::string from, std::string limit, bool was_sealed);
-  // Sets `obstacle` if it fails.
-  Async<> send(uint32_t child, SplitCommand load, std::string* obstacle);
+  // Of the child that is behind. Both must be known.
+  std::string lowest_cursor() const;
+  Async<> send_pages(Round* round, std::string limit, uint64_t max_bytes);
+  // `sealed` is null except for the last page.
+  void send_page(Round* round, const ParentPage& page, const Handover* sealed);
+  Async<> send(Round* round, uint32_t child, Buffer load);
 
   Router* const router_;
   const uint32_t parent_;
@@ -56,7 +72,9 @@ class ChildLoader {
   const ParentState state_;
   std::array<std::optional<Intake>, 2> intakes_;  // nothing: the child must be asked
   bool is_current_ = false;
-  uint64_t last_page_bytes_ = 0;
+  LoadWindow window_;
+  Advance sent_;
+  std::string reached_;  // the lowest cursor at the last take_advance()
 };
 
 }  // namespace grey::kv

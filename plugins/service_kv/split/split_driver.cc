@@ -10,6 +10,7 @@
 #include "layout/placement.h"
 #include "layout/revision_floor.h"
 #include "runtime/loops.h"
+#include "shard/engine_backlog.h"
 #include "split/auto_split.h"
 #include "split/parent_pages.h"
 #include "split/split_edits.h"
@@ -21,10 +22,13 @@ namespace {
 constexpr uint64_t kSplitRetryNs = 100'000'000;
 constexpr uint64_t kSplitCallNs = 2'000'000'000;
 constexpr uint64_t kDrainNs = 1'000'000'000;
+constexpr uint64_t kMaxDrainNs = 4'000'000'000;  // where commits are slow
 constexpr uint64_t kDrainPollNs = 5'000'000;
 constexpr uint64_t kDrainPauseNs = 3'000'000'000;  // after a drain that has failed
 constexpr uint64_t kChildCheckNs = 30'000'000'000;
 constexpr uint64_t kSealedElections = 5;  // how long a sealed parent waits for its children
+constexpr uint64_t kPacedRoundsPerSecond = 4;
+constexpr uint64_t kThrottledTimeouts = 3;  // of loads; then a stalled copy releases the writers
 constexpr uint32_t kMaxSplitAttempts = 3;
 constexpr uint64_t kCensusSpeedup = 8;  // over the copy, because it only reads
 
@@ -33,12 +37,12 @@ constexpr char kUnreadableParent[] =
 constexpr char kNoControlQuorum[] = "the control group has no quorum, or this node lags behind it";
 
 // It probably waits for a shard that is down, and a drain would refuse other transactions in vain.
-bool has_old_txn(const TxnTable& table, uint64_t now_ns) {
+bool has_old_txn(const TxnTable& table, uint64_t now_ns, uint64_t drain_ns) {
   return std::ranges::any_of(
              table.locks,
-             [now_ns](const auto& each) { return each.second->since_ns + kDrainNs < now_ns; }) ||
-         std::ranges::any_of(table.decisions, [now_ns](const auto& each) {
-           return each.second.since_ns + kDrainNs < now_ns;
+             [=](const auto& each) { return each.second->since_ns + drain_ns < now_ns; }) ||
+         std::ranges::any_of(table.decisions, [=](const auto& each) {
+           return each.second.since_ns + drain_ns < now_ns;
          });
 }
 
@@ -70,6 +74,7 @@ Async<> SplitDriver::drive(Router* router, Control* control, ShardReplica* repli
   co_await driver.run_steps();
   replica->split_progress = {};
   replica->drains_until_ns = 0;
+  replica->split_throttle().reset();
   replica->has_split_driver = false;
   // The replica may have become the leader of a later term meanwhile.
   if (!router->calls()->stopping()) replica->update_keepers();
@@ -146,7 +151,8 @@ Async<SplitDriver::Pause> SplitDriver::step() {
   const Split& split = router_->current_topology()->control->splits.at(children);
   const SplitPlanId plan{children, split.epoch};
   if (progress_.plan != plan) {
-    progress_ = {plan};
+    progress_ = {plan, replica_->split_throttle().journaled_bytes()};
+    replica_->split_throttle().reset();
     if (!split.is_committed())
       log_line(router_->host(), LogLevel::info, group_name(group_), ": splitting into shards ",
                shard_of_group(children), " and ", shard_of_group(children + 1));
@@ -186,7 +192,9 @@ Async<SplitDriver::Pause> SplitDriver::drive_plan(SplitPlanId plan, const Split&
   if (split.epoch != topology.control->cluster.epoch)
     return abandon(plan, "a recovery interrupted it", false);
   if (parent.phase == HandoverPhase::none) return measure(plan);
-  if (loader && loader->is_current()) return drain_and_seal(plan, parent.attempt);
+  // The throttle keeps the children close during a drain.
+  const bool is_draining = loader && loader->is_replaying() && now_ns() < replica_->drains_until_ns;
+  if (is_draining || (loader && loader->is_current())) return drain_and_seal(plan, parent.attempt);
   return load(plan, parent.attempt);
 }
 
@@ -265,7 +273,7 @@ Async<SplitDriver::Pause> SplitDriver::begin_copy(SplitPlanId plan, const SlotCe
     return abandon(plan,
                    "the changes during the copy exceeded their limit or the free disk space " +
                        std::to_string(kMaxSplitAttempts) +
-                       " times; free disk space, raise snapshot_rate or reduce the writes",
+                       " times; free disk space or reduce the writes",
                    true);
   }
   return propose({.verb = SplitVerb::begin, .plan = plan, .bytes = census.bytes()});
@@ -274,25 +282,59 @@ Async<SplitDriver::Pause> SplitDriver::begin_copy(SplitPlanId plan, const SlotCe
 // A long wait is divided, because it would hold up a cancellation.
 std::optional<SplitDriver::Pause> SplitDriver::pause_before_read() {
   if (!readable_handover()) return retry(kUnreadableParent);
-  if (now_ns() >= resume_ns_) return std::nullopt;
-  return Pause{std::min(resume_ns_ - now_ns(), kSplitRetryNs)};
+  const uint64_t resume_ns = paced_ns_ + paced_bytes_ * 1'000'000'000 / copy_rate();
+  if (now_ns() >= resume_ns) return std::nullopt;
+  renew_throttle();
+  return Pause{std::min(resume_ns - now_ns(), kSplitRetryNs)};
 }
 
 void SplitDriver::pace(uint64_t bytes) {
-  const uint64_t rate = kSnapshotRate.value_in(*router_->current_topology()->control);
-  resume_ns_ = now_ns() + (rate != 0 ? bytes * 1'000'000'000 / rate : 0);
+  paced_ns_ = now_ns();
+  paced_bytes_ = bytes;
+}
+
+// No write waits for the sake of snapshot_rate, and none fails for the sake of compactions.
+uint64_t SplitDriver::copy_rate() {
+  const SplitThrottle& throttle = replica_->split_throttle();
+  uint64_t rate = kSnapshotRate.value_in(*router_->current_topology()->control);
+  if (rate == 0 || throttle.may_soon_delay()) rate = UINT64_MAX;
+  if (throttle.may_soon_refuse() || !has_compaction_backlog(router_->storage_engine())) return rate;
+  GREY_MARK("split: the copy yields to compactions");
+  return std::min(rate, kBacklogCopyRate);
+}
+
+void SplitDriver::renew_throttle() {
+  if (!progress_.loader || handover().phase != HandoverPhase::copying) return;
+  const uint64_t until_ns = now_ns() + kThrottledTimeouts * progress_.loader->timeout_ns();
+  replica_->split_throttle().renew(now_ns(), until_ns);
+}
+
+void SplitDriver::credit_writers(ChildLoader::Advance advance) {
+  renew_throttle();
+  SplitThrottle& throttle = replica_->split_throttle();
+  if (progress_.loader->is_current()) return throttle.caught_up(progress_.loader->window().bytes());
+  throttle.copied(advance.copied);
+  throttle.replayed(advance.replayed);
 }
 
 Async<SplitDriver::Pause> SplitDriver::load(SplitPlanId plan, uint64_t attempt) {
   if (const std::optional<Pause> pause = pause_before_read()) co_return *pause;
   if (!progress_.loader || progress_.loader->attempt() != attempt) {
     ++progress_.attempts;
+    replica_->split_throttle().reset();
     progress_.loader = std::make_unique<ChildLoader>(router_, group_, plan.children, attempt,
                                                      [this] { return readable_handover(); });
   }
   ChildLoader& loader = *progress_.loader;
-  const std::string obstacle = co_await loader.step();
+  const bool is_paced = !loader.is_replaying() && handover().phase != HandoverPhase::sealed;
+  const uint64_t max_bytes = is_paced ? copy_rate() / kPacedRoundsPerSecond : UINT64_MAX;
+  pace(0);
+  const std::string obstacle = co_await loader.step(max_bytes);
   if (!obstacle.empty() || !readable_handover()) co_return retry(obstacle);
+
+  const std::optional<ChildLoader::Advance> advance = loader.take_advance();
+  if (advance || loader.is_current()) credit_writers(advance.value_or(ChildLoader::Advance()));
+  if (advance) progress_.sealed_ns.reset();
 
   const bool is_sealed = handover().phase == HandoverPhase::sealed;
   const bool is_draining = now_ns() < replica_->drains_until_ns;
@@ -304,28 +346,29 @@ Async<SplitDriver::Pause> SplitDriver::load(SplitPlanId plan, uint64_t attempt) 
   report.copied_bytes = loader.loaded_bytes();
   report.total_bytes =
       loader.is_replaying() ? report.copied_bytes : std::max(handover().bytes, report.copied_bytes);
-  if (loader.has_foreign_child() && !loader.is_complete() && loader.last_page_bytes() == 0)
-    co_return retry();
+  if (loader.has_foreign_child() && !loader.is_complete() && !advance) co_return retry();
   if (loader.is_current() && !is_sealed && now_ns() < progress_.next_drain_ns) {
     if (is_draining)
       co_return Pause{replica_->machine()->txns().has_open_txns() ? kDrainPollNs : 0};
     co_return retry("cross-shard transactions keep locks in it; see greyctl cluster status");
   }
-  // The setting snapshot_rate limits the copy. The journal must be replayed faster than it grows.
-  pace(report.step == SplitStep::copying ? loader.last_page_bytes() : 0);
+  // Only the copy is paced. The journal must be replayed faster than it grows.
+  if (advance && report.step == SplitStep::copying) paced_bytes_ = advance->copied;
   co_return Pause();
 }
 
 // Only the commit releases a sealed parent's clients, so the control group must have a quorum.
 Async<SplitDriver::Pause> SplitDriver::drain_and_seal(SplitPlanId plan, uint64_t attempt) {
+  const uint64_t drain_ns =
+      std::clamp(4 * progress_.loader->window().last_round_ns(), kDrainNs, kMaxDrainNs);
   if (now_ns() >= progress_.next_drain_ns &&
-      has_old_txn(replica_->machine()->txns().table(), now_ns())) {
+      has_old_txn(replica_->machine()->txns().table(), now_ns(), drain_ns)) {
     progress_.next_drain_ns = now_ns() + kDrainNs;
   }
   if (now_ns() >= progress_.next_drain_ns) {
     const std::optional<Pause> outdated = co_await confirm_control_state();
     if (outdated) co_return *outdated;
-    replica_->drains_until_ns = now_ns() + kDrainNs;
+    replica_->drains_until_ns = now_ns() + drain_ns;
     progress_.next_drain_ns = replica_->drains_until_ns + kDrainPauseNs;
   } else if (now_ns() < replica_->drains_until_ns && !replica_->machine()->txns().has_open_txns()) {
     replica_->time_keeper()->record_time();
@@ -346,10 +389,13 @@ Async<SplitDriver::Pause> SplitDriver::abandon(SplitPlanId plan, const std::stri
                                                bool failed) {
   GREY_MARK("split: a plan is abandoned");
   replica_->drains_until_ns = 0;
-  return change_control_state(
-      [plan, why, failed, now_ms = router_->host()->clock()->wall_ms()](ControlState* state) {
-        return abandon_split(state, plan, why, failed, now_ms);
-      });
+  replica_->split_throttle().reset();
+  const uint64_t written =
+      replica_->split_throttle().journaled_bytes() - progress_.journaled_before;
+  return change_control_state([plan, why, failed, written,
+                               now_ms = router_->host()->clock()->wall_ms()](ControlState* state) {
+    return abandon_split(state, plan, why, failed, now_ms, written);
+  });
 }
 
 Async<SplitDriver::Pause> SplitDriver::abandon_sealed(SplitPlanId plan) {

@@ -59,6 +59,9 @@ class SplitDriver final {
   bool leads();
   bool knows_state();
   void pace(uint64_t bytes);
+  uint64_t copy_rate();  // in bytes per second; UINT64_MAX: unlimited
+  void renew_throttle();
+  void credit_writers(ChildLoader::Advance advance);
   const Handover* readable_handover();
   const Handover& handover() const { return replica_->machine()->split().handover; }
   uint64_t now_ns() const { return router_->own_loop()->now_ns(); }
@@ -69,18 +72,21 @@ class SplitDriver final {
   const uint32_t group_;
   const uint64_t term_;
   const uint64_t generation_;  // see ReplicaHealth
-  uint64_t resume_ns_ = 0;     // no page is loaded before then
+  // The last read, which delays the next one according to copy_rate().
+  uint64_t paced_ns_ = 0;
+  uint64_t paced_bytes_ = 0;
   uint32_t logged_children_ = 0;
 
   // Of one plan.
   struct Progress {
     SplitPlanId plan = {};
+    uint64_t journaled_before = 0;  // see SplitThrottle::journaled_bytes
     std::optional<SlotCensus> census = {};
     std::string census_cursor = first_split_cursor();
     uint32_t attempts = 0;
     std::unique_ptr<ChildLoader> loader = {};
     uint64_t next_drain_ns = 0;
-    std::optional<uint64_t> sealed_ns = {};  // since when this leader has known of the seal
+    std::optional<uint64_t> sealed_ns = {};  // since when it is sealed without an advance
     uint64_t overdue_ms = 0;                 // see abandon_sealed()
     // Of a committed plan: when, and in which epoch, both children were found complete.
     uint64_t checked_ns = 0;

@@ -76,11 +76,13 @@ bool commit_split(ControlState* state, SplitPlanId plan, uint64_t seal_revision,
 }
 
 bool abandon_split(ControlState* state, SplitPlanId plan, const std::string& why, bool failed,
-                   uint64_t now_ms) {
+                   uint64_t now_ms, uint64_t written_bytes) {
   Split* split = open_plan(state, plan);
   if (!split) return false;
   split->phase = SplitPhase::abandoned;
   split->failed = failed;
+  // Size estimates count these twice, as data and as journal. That must not pass for a doubling.
+  split->bytes += written_bytes;
   split->changed_ms = now_ms;
   if (!why.empty()) split->note = why;
   clear_target(&state->groups[plan.children]);

@@ -27,8 +27,9 @@ bool finish_split(ControlState* state, uint32_t children, uint64_t now_ms);
 // does not show that the children have never served.
 bool commit_split(ControlState* state, SplitPlanId plan, uint64_t seal_revision, uint64_t now_ms);
 // An empty `why` keeps the reason of a cancellation.
+// `written_bytes` were journaled during the copy.
 bool abandon_split(ControlState* state, SplitPlanId plan, const std::string& why, bool failed,
-                   uint64_t now_ms);
+                   uint64_t now_ms, uint64_t written_bytes = 0);
 // Takes two changes with the same `marker_ms`. A recovery may have undone a commit, and have yet to
 // raise the cluster's epoch. After the first change, the control state's term shows this.
 bool abandon_sealed_split(ControlState* state, SplitPlanId plan, uint64_t marker_ms,

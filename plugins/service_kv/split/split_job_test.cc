@@ -179,5 +179,32 @@ TEST_F(SplitJobTest, AutomaticSplitsTakeTheLargestAndDoNotRepeatAFailure) {
   EXPECT_THAT(copying_parents(), ElementsAre(2));
 }
 
+TEST_F(SplitJobTest, TheJournalOfAFailedSplitIsNotGrowth) {
+  resize(1, 3 << 20);
+  cluster.state.settings[kSplitSize.name] = std::to_string(2 << 20);
+  look();
+  look();
+  ASSERT_TRUE(abandon_split(&cluster.state, {3, 0}, "too many changes", true, now_ms, 4 << 20));
+  resize(1, 11 << 20);
+  look();
+  EXPECT_THAT(copying_parents(), IsEmpty());
+  now_ms += kFailedSplitPauseMs;
+  look();
+  EXPECT_THAT(copying_parents(), ElementsAre(1));
+}
+
+TEST_F(SplitJobTest, ThePauseAfterAFailureOutlastsTheRecordOfItsJob) {
+  resize(1, 3 << 20);
+  cluster.state.settings[kSplitSize.name] = std::to_string(2 << 20);
+  look();
+  for (uint32_t plan = 0; plan < kMaxSplitPlans; ++plan) {
+    look();
+    abandon(false);
+  }
+  cluster.state.jobs.clear();
+  look();
+  EXPECT_THAT(copying_parents(), IsEmpty());
+}
+
 }  // namespace
 }  // namespace grey::kv
