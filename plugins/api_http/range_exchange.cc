@@ -16,16 +16,25 @@ constexpr uint64_t kMaxPageBytes = 8 << 20;
 // Escapes can make a page's text much larger than its values.
 constexpr uint64_t kMaxPageTextBytes = 2 * kMaxPageBytes;
 constexpr uint64_t kItemTextBytes = 128;  // beside its key and value
-// A read that runs into a large group is wasted after the group's first key. With a separator,
-// reads therefore start small, and grow only while they yield many entries.
+// Unless the service skips groups, a read that runs into a large one is wasted after its first key.
+// Such reads therefore start small, and grow only while they yield many entries.
 constexpr uint32_t kSmallestRead = 16;
 constexpr uint32_t kReadGrowth = 4;
+constexpr uint64_t kSmallestReadBytes = 64 << 10;
 
 }  // namespace
 
 void RangeExchange::start() {
   if (range_.separator.empty()) return read_page(range_.limit, kMaxPageBytes, deadline_ns());
-  read_page(kSmallestRead, kMaxPageBytes, step_deadline_ns());
+  read_level(0);
+}
+
+void RangeExchange::read_level(uint32_t yield) {
+  // One entry beyond the limit shows whether there is a next page.
+  const uint32_t entries = range_.limit - entries_ + 1;
+  const uint32_t keys = std::max(std::min(kReadGrowth * yield, entries), kSmallestRead);
+  const uint64_t bytes = kMaxPageBytes - std::min(bytes_, kMaxPageBytes - kSmallestReadBytes);
+  read_page(keys, bytes, step_deadline_ns(), entries);
 }
 
 void RangeExchange::page_read(std::span<const KvItem> items, bool more) {
@@ -36,10 +45,7 @@ void RangeExchange::page_read(std::span<const KvItem> items, bool more) {
   if (!more || range_.separator.empty() || !may_continue()) return respond(more);
   hold(std::max<uint64_t>(bytes_, text_.size()) - told_bytes());
   range_.advance_past(last_);
-  // One entry beyond the limit shows whether there is a next page.
-  const uint32_t wanted =
-      std::min(kReadGrowth * (entries_ - entries_before), range_.limit - entries_ + 1);
-  read_page(std::max(wanted, kSmallestRead), kMaxPageBytes, step_deadline_ns());
+  read_level(entries_ - entries_before);
 }
 
 // After progress, the client gets a short page. A lasting failure shows on the next one.

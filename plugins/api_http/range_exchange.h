@@ -16,6 +16,8 @@ class RangeExchange final : public RangeWalk {
   void start() override;
   void page_read(std::span<const KvItem> items, bool more) override;
   void page_failed(KvCode code, const char* message) override;
+  // With a separator. `yield` is the number of entries that the previous read added.
+  void read_level(uint32_t yield);
   // False if the item belongs on the next page.
   bool add(const KvItem& item);
   // False if there is no space or no memory for it.

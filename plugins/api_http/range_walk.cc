@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "grey/kv_folders.h"
 #include "kv_exchange.h"
 
 namespace grey::http {
@@ -39,11 +40,18 @@ KvRangeRequest RangeWalk::range_request(uint64_t deadline_ns) const {
   return request;
 }
 
-void RangeWalk::read_page(uint32_t limit, uint64_t max_bytes, uint64_t deadline_ns) {
+void RangeWalk::read_page(uint32_t limit, uint64_t max_bytes, uint64_t deadline_ns,
+                          uint32_t entries) {
   if (range_.empty()) return page_read({}, false);
   KvRangeRequest request = range_request(deadline_ns);
   request.limit = limit;
   request.max_bytes = max_bytes;
+  if (entries != 0 && context_->caller) {
+    const KvFolderLevel level{view_of(range_.separator), static_cast<uint32_t>(range_.prefix_size),
+                              entries};
+    const auto folders = query_interface<KvFolders>(context_->caller);
+    if (folders) return folders->list(&request, &level, this, this);
+  }
   if (const auto service = ranges()) return service->list(&request, this, this);
   context_->kv->submit_range(loop_, &request, this);
 }

@@ -18,8 +18,9 @@ class RangeWalk : public Exchange, protected KvDemand, private KvRangeDone {
 
  protected:
   // Reads from the start of `range_`, then calls page_read() or page_failed(); for an empty range,
-  // before it returns.
-  void read_page(uint32_t limit, uint64_t max_bytes, uint64_t deadline_ns);
+  // before it returns. A service that skips groups returns up to `entries` keys and groups
+  // instead of `limit` keys.
+  void read_page(uint32_t limit, uint64_t max_bytes, uint64_t deadline_ns, uint32_t entries = 0);
   // Null if the service does not offer it.
   Ref<KvRanges> ranges() const;
   // For all of `range_`, whose bounds it borrows. The limits are not set.

@@ -72,6 +72,17 @@ class Bulk(SharedCluster):
                     ordered = sorted(level, reverse=reverse)
                     self.assertEqual(listed, [ordered[at:at + limit] for at in range(0, len(ordered), limit)])
 
+    def test_folders_share_one_listing(self):
+        def listings():
+            return sum(float(line.split()[-1]) for line in self.cluster.nodes[0].metrics().splitlines()
+                       if line.startswith("grey_kv_requests_total") and '"range"' in line)
+
+        folders = [f"wide/{number:03}/" for number in range(100)]
+        self.fill([f"{folder}{number}" for folder in folders for number in range(20)])
+        before = listings()
+        self.assertEqual(self.ok(self.client.scan(prefix="wide/", separator="/", timeout="30s"))["prefixes"], folders)
+        self.assertIn(listings() - before, range(1, 20))
+
     def test_a_delete_needs_write_permission_for_the_whole_prefix(self):
         self.fill([f"team/{part}/{number}" for part in ("own", "other") for number in range(5)])
         secret = self.cluster.create_identity("part", read=["team/"], write=["team/own/"])

@@ -20,7 +20,7 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   durable_engine.cc partial_faults.cc recovery_operator.cc sim_cluster_operations.cc
   backup_call.cc bank_workload.cc list_workload.cc txn_call.cc txn_clients.cc txn_faults.cc txn_observer.cc txn_sender.cc
   change_observer.cc change_workload.cc lease_call.cc lease_client.cc lock_contender.cc prefix_listing.cc
-  served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc
+  served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc combined/folder_lister.cc
   child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc
   sweep_checker.cc combined/redis_call.cc combined/redis_workload.cc combined/token_operator.cc
   combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc
@@ -201,6 +201,9 @@ function(grey_add_combined_mutant_test name expected)
 endfunction()
 grey_add_combined_mutant_test(merges_watched_writes "hidden from watchers")
 grey_add_combined_mutant_test(ttl_starts_at_prepare "started before its write")
+foreach(mutant expired_key_hides_folder folders_pass_unread_shard folders_repeat)
+  grey_add_combined_mutant_test(${mutant} "a listing of folders")
+endforeach()
 grey_add_combined_mutant_test(sweep_lists_locked_keys "sweeps keep listing")
 grey_add_combined_mutant_test(revoke_needs_coordinator "left unfinished")
 foreach(mutant journal_omits_touches increment_omits_locks ages_leased_keys journal_skips_when_full)

@@ -63,6 +63,10 @@ SERVICE_MUTANTS = {
     "read_without_second_look": (
         "request/local_reader.cc", "routing_->confirm_again(operation);",
         "if (BUG && code == KvCode::ok) return read(operation); OLD"),
+    "expired_key_hides_folder": (
+        "request/folder_scan.cc", "++yield.hidden;", "OLD if (BUG) last_folder_ = folder_of(key, arguments_);"),
+    "folders_pass_unread_shard": ("request/folder_listing.cc", "else if (part.more)", "else if (!BUG && part.more)"),
+    "folders_repeat": ("request/folder_listing.cc", "text_of(items_.back().key) == text_of(item.key)", "!BUG && OLD"),
     "snapshot_without_second_round": ("txn/atomic_read.cc", "!round.validates && !atomic", "!BUG && OLD"),
     "snapshot_ignores_time": (
         "request/txn_read.cc", "machine->clock().has_expired(request.valid_until)",

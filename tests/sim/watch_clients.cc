@@ -28,6 +28,7 @@ WatchClients::WatchClients(SimCluster* cluster, ChangeObserver* truth)
   truth_->on_update = [this](const KeyUpdate& update, bool swept) {
     leases_.on_update(update, swept);
     workload_.check_lifetime(update);
+    if (folders_) folders_->on_update(update);
     check_fence(update);
     if (retries_) retries_->on_update(update);
   };
@@ -38,6 +39,7 @@ WatchClients::WatchClients(SimCluster* cluster, ChangeObserver* truth)
   for (uint32_t i = 0; i < kContenders; ++i) contenders_.emplace_back(cluster, &sender_, &leases_);
   if (combines(cluster->options(), Feature::redis)) redis_.emplace(cluster, truth_);
   if (combines(cluster->options(), Feature::tokens)) tokens_.emplace(cluster);
+  if (cluster->options().clients == Clients::combined) folders_.emplace(cluster);
   if (combines(cluster->options(), Feature::quotas)) quotas_.emplace(cluster);
   if (combines(cluster->options(), Feature::backups)) backups_.emplace(cluster, truth_);
   if (combines(cluster->options(), Feature::retries)) retries_.emplace(cluster, &sender_);
@@ -57,6 +59,7 @@ void WatchClients::start() {
   repeat(slowdown * 500'000, [this] { workload_.add_lease(); });
   if (redis_) repeat(random_.between(30'000, 120'000), [this] { redis_->step(); });
   if (tokens_) tokens_->start();
+  if (folders_) repeat(300'000, [this] { folders_->step(); });
   if (quotas_) quotas_->start();
   if (backups_) backups_->start();
   if (upgrade_) upgrade_->start();
@@ -133,6 +136,7 @@ void WatchClients::expect_data_loss() {
   may_lose_writes_ = true;
   if (retries_) retries_->expect_data_loss();
   leases_.set_checking(false);
+  if (folders_) folders_->expect_data_loss();
   if (redis_) redis_->set_checking(false);
   for (WatchClient& watcher : watchers_) watcher.expect_data_loss();
 }

@@ -10,6 +10,7 @@
 
 #include "change_workload.h"
 #include "combined/backup_agent.h"
+#include "combined/folder_lister.h"
 #include "combined/quota_operator.h"
 #include "combined/redis_workload.h"
 #include "combined/retry_workload.h"
@@ -56,6 +57,7 @@ class WatchClients {
   ChangeWorkload workload_;
   std::optional<RedisWorkload> redis_;
   std::optional<TokenOperator> tokens_;
+  std::optional<FolderLister> folders_;
   std::optional<QuotaOperator> quotas_;
   std::optional<BackupAgent> backups_;
   std::optional<RetryWorkload> retries_;

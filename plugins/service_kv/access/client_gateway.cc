@@ -65,6 +65,19 @@ class CallerRanges final : public InterfaceOf<KvRanges> {
   ClientContext* const client_;
 };
 
+class CallerFolders final : public InterfaceOf<KvFolders> {
+ public:
+  CallerFolders(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
+
+  void list(const KvRangeRequest* request, const KvFolderLevel* level, KvDemand* demand,
+            KvRangeDone* done) noexcept override {
+    submit_range_request(client_, *request, done, demand, *level);
+  }
+
+ private:
+  ClientContext* const client_;
+};
+
 class BoundCaller final : public Implements<KvCaller>, private ClientSource {
  public:
   explicit BoundCaller(ClientContext client) : client_(std::move(client)) { client_.owner = this; }
@@ -73,6 +86,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
     Object* found = interfaces_.find(interface_id);
     if (std::strcmp(interface_id, KvBatching::kInterfaceId) == 0) found = &batching_;
     if (std::strcmp(interface_id, KvRanges::kInterfaceId) == 0) found = &ranges_;
+    if (std::strcmp(interface_id, KvFolders::kInterfaceId) == 0) found = &folders_;
     if (!found) found = admission_.find(interface_id);
     if (!found) return Implements::query(interface_id);
     retain();
@@ -130,6 +144,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
   CallerAdmission admission_{this, &client_};
   CallerBatching batching_{&admission_, &client_};
   CallerRanges ranges_{this, &client_};
+  CallerFolders folders_{this, &client_};
 };
 
 }  // namespace

@@ -8,7 +8,7 @@
 #include "access/admission.h"
 #include "access/lease_requests.h"
 #include "grey/kv_batching.h"
-#include "request/range.h"
+#include "request/folder_listing.h"
 #include "request/range_count.h"
 #include "txn/txn_job.h"
 
@@ -109,11 +109,13 @@ void count_listing(Router* router, const KvRangeRequest& request) {
 class AdmittedRange final : private KvRangeDone, private KvCountDone {
  public:
   // One of the two handlers is null.
-  AdmittedRange(ClientContext* client, KvDemand* demand, KvRangeDone* listed, KvCountDone* counted)
+  AdmittedRange(ClientContext* client, KvDemand* demand, KvRangeDone* listed, KvCountDone* counted,
+                const KvFolderLevel& level = {})
       : admission_(client, RequestKind::range),
         demand_(demand),
         listed_(listed),
-        counted_(counted) {}
+        counted_(counted),
+        level_(level) {}
 
   void serve_or_hold(ClientContext* client, const KvRangeRequest& request) {
     if (!client->must_wait(request.consistency == KvConsistency::stale)) {
@@ -137,7 +139,7 @@ class AdmittedRange final : private KvRangeDone, private KvCountDone {
     }
     count_listing(client->router(), request);
     if (counted_) return count_range(client->router(), request, demand_, this);
-    RangeJob::start(client->router(), request, client->account.get(), demand_, this);
+    list_folders(client->router(), request, level_, client->account.get(), demand_, this);
   }
 
   void done(KvCode code, const char* message, const KvItem* items, uint32_t count, bool more,
@@ -160,6 +162,7 @@ class AdmittedRange final : private KvRangeDone, private KvCountDone {
   KvDemand* const demand_;
   KvRangeDone* const listed_;
   KvCountDone* const counted_;
+  const KvFolderLevel level_;
 };
 
 // The result of an add is the value, and that of an append its length.
@@ -246,8 +249,8 @@ void submit_key_request(ClientContext* client, const KvRequest& request, KvDone*
 }
 
 void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done,
-                          KvDemand* demand) {
-  (new AdmittedRange(client, demand, done, nullptr))->serve_or_hold(client, request);
+                          KvDemand* demand, const KvFolderLevel& level) {
+  (new AdmittedRange(client, demand, done, nullptr, level))->serve_or_hold(client, request);
 }
 
 void submit_count_request(ClientContext* client, const KvRangeRequest& request, KvCountDone* done,

@@ -4,15 +4,16 @@
 #define GREY_SERVICE_KV_KEY_REQUESTS_H_
 
 #include "access/client_context.h"
+#include "grey/kv_folders.h"
 #include "grey/kv_ranges.h"
 #include "grey/kv_transactions.h"
 
 namespace grey::kv {
 
-// As the methods of KvService, KvRanges, KvTxns and KvTransactions.
+// As the methods of KvService, KvRanges, KvFolders, KvTxns and KvTransactions.
 void submit_key_request(ClientContext* client, const KvRequest& request, KvDone* done);
 void submit_range_request(ClientContext* client, const KvRangeRequest& request, KvRangeDone* done,
-                          KvDemand* demand = nullptr);
+                          KvDemand* demand = nullptr, const KvFolderLevel& level = {});
 void submit_count_request(ClientContext* client, const KvRangeRequest& request, KvCountDone* done,
                           KvDemand* demand);
 void submit_txn_request(ClientContext* client, const KvTxnRequest& request, KvTxnDone* done);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "grey/common/keyspace_names.h"
+#include "request/folder_scan.h"
 #include "request/keyspace_read.h"
 #include "request/lock_settler.h"
 #include "request/outcomes.h"
@@ -155,10 +156,6 @@ void LocalReader::expire(Operation* operation) {
 
 // Everything up to `last` has expired or is hidden: a client could not continue from an empty page.
 void LocalReader::read_behind(Operation* operation, ScanArguments arguments, ByteView last) {
-  if (routing_->stopping()) return routing_->retry(operation);
-  if (host_->loop()->now_ns() >= operation->deadline_ns) {
-    return routing_->complete(operation, KvCode::no_quorum);
-  }
   std::string next = arguments.reverse ? string_of(last) : string_of(last) + '\0';
   if (host_->topology().hides_keyspace_keys() && is_keyspace_key(text_of(last).substr(1))) {
     next.replace(1, next.npos, arguments.reverse ? kKeyspacesBegin : kKeyspacesEnd);
@@ -167,6 +164,15 @@ void LocalReader::read_behind(Operation* operation, ScanArguments arguments, Byt
   (arguments.reverse ? arguments.end : arguments.start) = view_of(next);
   operation->payload = encode_scan_arguments(arguments);
   operation->read_as<ScanProgress>().after_expired_page = true;
+  read_on(operation);
+}
+
+// Each further engine read of a scan checks the replica, the locks and the time again.
+void LocalReader::read_on(Operation* operation) {
+  if (routing_->stopping()) return routing_->retry(operation);
+  if (host_->loop()->now_ns() >= operation->deadline_ns) {
+    return routing_->complete(operation, KvCode::no_quorum);
+  }
   read(operation);
 }
 
@@ -357,6 +363,11 @@ void LocalReader::read_page(Operation* operation) {
   ScanRequest request = scan_request(replica_->group_number(), arguments);
   if (operation->read_as<ScanProgress>().after_expired_page)
     request.max_items = std::max(request.max_items, kItemsWhereNoneWas);
+  if (arguments.separator.size != 0) {
+    auto& scan = operation->read_as<ScanProgress>().folders;
+    if (!scan) scan = std::make_shared<FolderScan>(operation->payload, host_->loop()->now_ns());
+    request = scan->next_read(replica_->group_number());
+  }
   host_->storage()->submit_scan(host_->loop(), &request, operation);
 }
 
@@ -381,14 +392,14 @@ void LocalReader::page_read(Operation* operation, Status status, const ScanItem*
     host_->fetches()->spend(operation->value.size());
     return respond(operation, status);
   }
+  if (operation->read_as<ScanProgress>().folders) {
+    return folders_read(operation, status, {items, count}, more);
+  }
   ScanArguments arguments;
   decode_scan_arguments(operation->payload.view(), &arguments);
   bool hidden = false;  // every key of the page has expired
   if (status.ok()) {
-    const auto left = [&](ByteView key, ShardTime expires) {
-      return time_left_ms(*operation, key, expires);
-    };
-    const KeyVisibility visible{left, host_->topology().hides_keyspace_keys()};
+    const KeyVisibility visible = visibility(operation);
     status =
         arguments.count_only
             ? encode_scan_count(items, count, more, visible, &operation->value)
@@ -397,6 +408,30 @@ void LocalReader::page_read(Operation* operation, Status status, const ScanItem*
   }
   if (status.ok() && hidden && more) return read_behind(operation, arguments, items[count - 1].key);
   respond(operation, status);
+}
+
+void LocalReader::folders_read(Operation* operation, Status status, std::span<const ScanItem> items,
+                               bool more) {
+  auto& scan = operation->read_as<ScanProgress>().folders;
+  if (status.ok()) status = scan->take(items, more, visibility(operation));
+  if (status.ok()) {
+    uint64_t bytes = 0;
+    for (const ScanItem& item : items) bytes += item.key.size + item.value.size;
+    host_->fetches()->spend(bytes);
+    scan->current_at_ns = std::min(scan->current_at_ns, operation->current_at_ns);
+    if (!scan->is_complete(host_->loop()->now_ns())) return read_on(operation);
+    operation->current_at_ns = scan->current_at_ns;
+    operation->value = scan->page();
+  }
+  scan.reset();
+  respond(operation, status);
+}
+
+KeyVisibility LocalReader::visibility(const Operation* operation) const {
+  const auto left = [this, operation](ByteView key, ShardTime expires) {
+    return time_left_ms(*operation, key, expires);
+  };
+  return {left, host_->topology().hides_keyspace_keys()};
 }
 
 }  // namespace grey::kv

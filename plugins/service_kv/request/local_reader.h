@@ -2,6 +2,8 @@
 #ifndef GREY_SERVICE_KV_LOCAL_READER_H_
 #define GREY_SERVICE_KV_LOCAL_READER_H_
 
+#include <span>
+
 #include "request/operation.h"
 #include "request/scan_page.h"
 #include "request/shard_replica.h"
@@ -50,6 +52,10 @@ class LocalReader final : private EngineReadHandler {
   void read_page(Operation* operation);
   void read_records(Operation* operation);
   void read_behind(Operation* operation, ScanArguments arguments, ByteView last);
+  void read_on(Operation* operation);
+  void folders_read(Operation* operation, Status status, std::span<const ScanItem> items,
+                    bool more);
+  KeyVisibility visibility(const Operation* operation) const;
   void respond(Operation* operation, Status status);
   void read_failed(Operation* operation, Status status);
   void read_later(Operation* operation);

@@ -20,6 +20,7 @@
 namespace grey::kv {
 
 class EngineReadHandler;
+class FolderScan;
 struct Operation;
 
 // The keys that a write needs, once its leader has compared them with locks (lock_queue.h).
@@ -57,6 +58,8 @@ struct GetProgress {
 
 struct ScanProgress {
   bool after_expired_page = false;  // every key of the previous page had expired
+  // With a separator. The payload stays unchanged, so another node can start again from it.
+  std::shared_ptr<FolderScan> folders;
 };
 
 struct ReleaseProgress {

@@ -8,7 +8,6 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint32_t kWindow = 128;           // shards asked at a time
 constexpr uint32_t kItemsPerScanCost = 32;  // so many items cost about as much as an empty scan
 constexpr uint32_t kPartItems = 128;
 // Of one shard's first answer, so that all of them together stay near twice the page that is asked
@@ -20,25 +19,29 @@ constexpr uint64_t kProbePartBytes = 256 << 10;
 constexpr uint64_t kSmallestPartBytes = 1 << 10;
 constexpr uint64_t kItemBytes = 4 << 10;  // of a part for each item of the page
 
+}  // namespace
+
 // A shard's share of a page is about Poisson-distributed. With a margin of three standard
 // deviations, roughly one part in a thousand needs a refill.
-uint64_t first_part_items(uint32_t limit, uint32_t shards) {
-  const double mean = static_cast<double>(limit) / shards;
+uint64_t RangeJob::items_with_margin(double mean) {
   return static_cast<uint64_t>(mean + 3 * std::sqrt(mean)) + 2;
 }
-
-}  // namespace
 
 void RangeJob::start(Router* router, const KvRangeRequest& request, MemoryAccount* account,
                      KvDemand* demand, KvRangeDone* done) {
   admit_range(
       router, request, demand,
       [router, payer = Ref<MemoryAccount>::share(account), demand, done](const auto& timed) {
-        (new RangeJob(router, timed, demand, done))->run(payer.get());
+        start_admitted(router, timed, payer.get(), demand, done);
       },
       [done](KvCode code) {
         done->done(code, usual_message(code), nullptr, 0, false, kAgeUnknown);
       });
+}
+
+void RangeJob::start_admitted(Router* router, const KvRangeRequest& request, MemoryAccount* account,
+                              KvDemand* demand, KvRangeDone* done) {
+  (new RangeJob(router, request, demand, done))->run(account);
 }
 
 RangeJob::RangeJob(Router* router, const KvRangeRequest& request, KvDemand* demand,
@@ -53,8 +56,8 @@ RangeJob::RangeJob(Router* router, const KvRangeRequest& request, KvDemand* dema
       refill_items_(std::min(limit_, kPartItems + 2 * limit_ / part_count())),
       parts_(part_count()),
       ticket_(router->listings()->begun(load())) {
-  arguments_.limit = static_cast<uint32_t>(
-      std::min<uint64_t>(refill_items_, first_part_items(limit_, part_count())));
+  const uint64_t share = items_with_margin(static_cast<double>(limit_) / part_count());
+  arguments_.limit = static_cast<uint32_t>(std::min<uint64_t>(refill_items_, share));
   arguments_.reverse = request.reverse != 0;
   arguments_.keys_only = request.keys_only != 0;
   arguments_.start = view_of(start_);
@@ -73,9 +76,9 @@ void RangeJob::run(MemoryAccount* account) {
   ask_all(is_scarce ? std::max(kScarcePartsBytes / part_count(), kSmallestPartBytes) : UINT64_MAX);
 }
 
-uint32_t RangeJob::load() const {
-  return std::min(part_count(), kWindow) +
-         std::min(limit_, router_->listings()->recent_page_items()) / kItemsPerScanCost;
+uint32_t RangeJob::load_of(Router* router, uint32_t shards, uint32_t limit) {
+  return std::min(shards, kWindow) +
+         std::min(limit, router->listings()->recent_page_items()) / kItemsPerScanCost;
 }
 
 uint64_t RangeJob::full_parts_bytes() const {

@@ -26,9 +26,18 @@ namespace grey::kv {
 // again once memory for the full parts is reserved.
 class RangeJob final : private RangeScans {
  public:
+  static constexpr uint32_t kWindow = 128;  // shards asked at a time
+
   // `account` and `demand` may be null.
   static void start(Router* router, const KvRangeRequest& request, MemoryAccount* account,
                     KvDemand* demand, KvRangeDone* done);
+  // For a request that has passed admit_range().
+  static void start_admitted(Router* router, const KvRangeRequest& request, MemoryAccount* account,
+                             KvDemand* demand, KvRangeDone* done);
+  // Of a listing, for the ListingQueue.
+  static uint32_t load_of(Router* router, uint32_t shards, uint32_t limit);
+  // How many items to ask of a shard that is expected to have `mean` in the page.
+  static uint64_t items_with_margin(double mean);
 
  private:
   struct Part {
@@ -42,7 +51,7 @@ class RangeJob final : private RangeScans {
   RangeJob(Router* router, const KvRangeRequest& request, KvDemand* demand, KvRangeDone* done);
   ~RangeJob();
   void run(MemoryAccount* account);
-  uint32_t load() const;
+  uint32_t load() const { return load_of(router_, part_count(), limit_); }
   uint64_t full_parts_bytes() const;
   void ask(std::vector<uint32_t> parts, const ScanArguments& arguments);
   void ask_all(uint64_t max_part_bytes);

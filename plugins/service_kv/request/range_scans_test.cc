@@ -3,6 +3,7 @@
 
 #include <deque>
 
+#include "grey/kv_folders.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
 #include "request/scan_page.h"
@@ -74,6 +75,14 @@ struct RangeScansTest : ServiceTest {
     EXPECT_TRUE(world.run_until([page] { return page->calls != 0; }));
     return *page;
   }
+  const RangeAnswer& list_level(uint32_t limit, bool reverse = false) {
+    KvRangeRequest request = page_of(2, reverse);
+    request.deadline_ns = world.now_ns + 1'000'000'000;
+    const KvFolderLevel level{view_of("/"), 0, limit};
+    query_interface<KvFolders>(ranges.get())
+        ->list(&request, &level, nullptr, &pages.emplace_back());
+    return await(&pages.back());
+  }
   CountStep count(const KvRangeRequest& request) {
     CountStep step;
     ranges->count(&request, nullptr, &step);
@@ -141,6 +150,40 @@ TEST_F(RangeScansTest, ARefillShowsOneStateOfItsShard) {
   fill("{t}z", 1);
   decree.lead(group_of_shard(late), late % 2 + 1);
   EXPECT_EQ(await(page).keys, keys);
+}
+
+TEST_F(RangeScansTest, FoldersFillAPageHoweverTheyAreSpread) {
+  start(kFolderScanLevel);
+  std::vector<std::string> names;
+  for (int i = 0; i < 40; ++i) {
+    fill(names.emplace_back("all" + std::to_string(i) + "/"), 12);
+    fill(names.emplace_back("one{t}" + std::to_string(i) + "/"), 2);
+    put(1, names.emplace_back("all" + std::to_string(i)), std::string(i == 7 ? 300'000 : 1, 'v'));
+  }
+  std::ranges::sort(names);
+  for (const bool reverse : {false, true}) {
+    for (const uint32_t limit : {1U, 7U, 100U, 120U}) {
+      EXPECT_EQ(list_level(limit, reverse).keys, std::vector(names.begin(), names.begin() + limit));
+      EXPECT_TRUE(pages.back().more || limit == names.size());
+    }
+    EXPECT_FALSE(list_level(121, reverse).more);
+    EXPECT_EQ(pages.back().value_bytes, 300'039U);
+    std::ranges::reverse(names);
+  }
+}
+
+TEST_F(RangeScansTest, FoldersAreListedAsKeysBeforeTheUpgradeIsFinalized) {
+  start(kFolderScanLevel - 1);
+  fill("a/", 5);
+  EXPECT_EQ(list_level(100).keys, std::vector(keys.begin(), keys.begin() + 2));
+  EXPECT_TRUE(pages.back().more);
+}
+
+TEST_F(RangeScansTest, FoldersNeedEveryShard) {
+  start(kFolderScanLevel);
+  fill("a/", 20);
+  decree.lead(group_of_shard(2), 0);
+  EXPECT_EQ(list_level(100).code, KvCode::no_quorum);
 }
 
 TEST_F(RangeScansTest, AllShardsCountUpToTheSameKey) {

@@ -9,8 +9,9 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint8_t kReverse = 1, kKeysOnly = 2, kWhole = 4, kCountOnly = 8;  // flags of arguments
-constexpr uint8_t kMore = 1, kWithheld = 2;                 // flags of a page
+// The flags of arguments, and those of a page.
+constexpr uint8_t kReverse = 1, kKeysOnly = 2, kWhole = 4, kCountOnly = 8, kFolders = 16;
+constexpr uint8_t kMore = 1, kWithheld = 2;
 constexpr uint64_t kPageHeaderBytes = 5;
 constexpr uint64_t kPageItemBytes = 24;  // beside its key and value
 
@@ -60,9 +61,14 @@ Buffer encode_scan_arguments(const ScanArguments& arguments) {
   writer.number<uint32_t>(arguments.limit);
   writer.number<uint64_t>(arguments.max_bytes);
   writer.number<uint8_t>(flag(arguments.reverse, kReverse) | flag(arguments.keys_only, kKeysOnly) |
-                         flag(arguments.whole, kWhole) | flag(arguments.count_only, kCountOnly));
+                         flag(arguments.whole, kWhole) | flag(arguments.count_only, kCountOnly) |
+                         flag(arguments.separator.size != 0, kFolders));
   writer.bytes(arguments.start);
   writer.bytes(arguments.end);
+  if (arguments.separator.size != 0) {
+    writer.bytes(arguments.separator);
+    writer.number<uint32_t>(arguments.prefix_size);
+  }
   return buffer_of(out);
 }
 
@@ -78,33 +84,68 @@ bool decode_scan_arguments(ByteView bytes, ScanArguments* out) {
   if (out->count_only && !out->keys_only) return false;
   out->start = reader.bytes();
   out->end = reader.bytes();
+  const bool has_folders = (flags & kFolders) != 0;
+  out->separator = has_folders ? reader.bytes() : ByteView{nullptr, 0};
+  out->prefix_size = has_folders ? reader.number<uint32_t>() : 0;
+  if (has_folders && (out->separator.size == 0 || out->count_only)) return false;
   // Bounds keep a scan among the users' keys.
-  return reader.done() && flags <= (kReverse | kKeysOnly | kWhole | kCountOnly) &&
+  return reader.done() && flags <= (kReverse | kKeysOnly | kWhole | kCountOnly | kFolders) &&
          out->limit != 0 && out->start.size != 0 && out->start.data[0] == kDataPrefix &&
          out->end.size != 0 &&
          (out->end.data[0] == kDataPrefix || (out->end.data[0] == kDataEnd && out->end.size == 1));
 }
 
+Status decode_visible(const ScanItem& item, const KeyVisibility& visible,
+                      std::optional<KvItem>* out) {
+  ValueRecord record;
+  if (const Status status = decode_scanned(item, &record); !status.ok()) return status;
+  const ByteView key = client_key(item);
+  if (visible.hides_keyspaces && is_keyspace_key(text_of(key))) return ok_status();
+  const bool expires = record.expires_ms != 0;
+  const uint64_t ttl_ms =
+      expires ? visible.left(key, record.expires_ms) : lease_ttl_ms(record.lease);
+  if (!expires || ttl_ms != 0) *out = KvItem{key, record.value, record.revision, ttl_ms};
+  return ok_status();
+}
+
+ScanPageWriter::ScanPageWriter(uint64_t expected_bytes) {
+  bytes_.reserve(expected_bytes);
+  bytes_.resize(kPageHeaderBytes);
+}
+
+uint64_t ScanPageWriter::bytes_with(const KvItem& item) const {
+  return bytes_.size() + kPageItemBytes + item.key.size + item.value.size;
+}
+
+void ScanPageWriter::add(const KvItem& item) {
+  WireWriter writer(&bytes_);
+  writer.number<uint64_t>(item.revision);
+  writer.number<uint64_t>(item.expires_ms);
+  writer.bytes(item.key);
+  writer.bytes(item.value);
+  ++count_;
+}
+
+Buffer ScanPageWriter::finish(bool more, bool withheld) {
+  std::string header;
+  WireWriter writer(&header);
+  writer.number<uint8_t>(flag(more, kMore) | flag(withheld, kWithheld));
+  writer.number(count_);
+  std::ranges::copy(header, bytes_.begin());
+  return buffer_of(bytes_);
+}
+
 Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
                         const ScanArguments& arguments, const KeyVisibility& visible, bool* hidden,
                         Buffer* out) {
-  struct Visible {
-    const ScanItem* item;
-    ValueRecord record;
-  };
-  std::vector<Visible> all;
+  std::vector<KvItem> all;
   all.reserve(count);
+  uint64_t first_record_bytes = 0;
   for (uint32_t i = 0; i < count; ++i) {
-    ValueRecord record;
-    if (const Status status = decode_scanned(items[i], &record); !status.ok()) return status;
-    if (visible.hides_keyspaces && is_keyspace_key(text_of(client_key(items[i])))) continue;
-    if (record.expires_ms != 0) {
-      record.expires_ms = visible.left(client_key(items[i]), record.expires_ms);
-      if (record.expires_ms == 0) continue;
-    } else {
-      record.expires_ms = lease_ttl_ms(record.lease);
-    }
-    all.push_back({&items[i], record});
+    std::optional<KvItem> item;
+    if (const Status status = decode_visible(items[i], visible, &item); !status.ok()) return status;
+    if (all.empty()) first_record_bytes = items[i].value.size;
+    if (item) all.push_back(*item);
   }
   *hidden = all.empty() && count != 0;
   if (all.size() > arguments.limit) {
@@ -112,26 +153,19 @@ Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
     all.resize(arguments.limit);
   }
   const bool withheld = !arguments.keys_only && !arguments.whole && !all.empty() &&
-                        all.front().item->value.size >= value_head(arguments);
+                        first_record_bytes >= value_head(arguments);
   if (withheld) {
     more = more || all.size() > 1;
     all.resize(1);
   }
   uint64_t size = kPageHeaderBytes;
-  for (const auto& [item, record] : all)
-    size += kPageItemBytes + item->key.size + record.value.size;
-  std::vector<uint8_t> bytes;
-  bytes.reserve(size);
-  WireWriter writer(&bytes);
-  writer.number<uint8_t>(flag(more, kMore) | flag(withheld, kWithheld));
-  writer.number(static_cast<uint32_t>(all.size()));
-  for (const auto& [item, record] : all) {
-    writer.number<uint64_t>(record.revision);
-    writer.number<uint64_t>(record.expires_ms);
-    writer.bytes(client_key(*item));
-    writer.bytes(arguments.keys_only || withheld ? ByteView{nullptr, 0} : record.value);
+  for (KvItem& item : all) {
+    if (arguments.keys_only || withheld) item.value = {nullptr, 0};
+    size += kPageItemBytes + item.key.size + item.value.size;
   }
-  *out = buffer_of(bytes);
+  ScanPageWriter page(size);
+  for (const KvItem& item : all) page.add(item);
+  *out = page.finish(more, withheld);
   return ok_status();
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "grey/glue/bytes.h"
@@ -14,6 +15,8 @@ namespace grey::kv {
 
 // From this feature level on, a scan may be `count_only`.
 inline constexpr uint32_t kShardCountLevel = 4;
+// From this one on, it may have a separator.
+inline constexpr uint32_t kFolderScanLevel = 5;
 
 // `start` and `end` are engine keys, borrowed from what they were decoded from.
 //
@@ -28,6 +31,8 @@ struct ScanArguments {
   bool count_only = false;  // the result is a ScanCount; requires keys_only
   ByteView start{nullptr, 0};
   ByteView end{nullptr, 0};
+  ByteView separator{nullptr, 0};  // see KvFolderLevel; borrowed; excludes count_only
+  uint32_t prefix_size = 0;
 };
 
 // What the engine is asked for; it borrows the bounds.
@@ -43,6 +48,25 @@ using TimeLeft = std::function<uint64_t(ByteView key, uint64_t expires)>;
 struct KeyVisibility {
   TimeLeft left;
   bool hides_keyspaces = false;
+};
+
+// Leaves `out` empty if clients do not see the record. The item borrows from it.
+Status decode_visible(const ScanItem& item, const KeyVisibility& visible,
+                      std::optional<KvItem>* out);
+
+// Encodes a ScanPage.
+class ScanPageWriter {
+ public:
+  explicit ScanPageWriter(uint64_t expected_bytes = 0);
+
+  uint32_t count() const { return count_; }
+  uint64_t bytes_with(const KvItem& item) const;
+  void add(const KvItem& item);
+  Buffer finish(bool more, bool withheld);
+
+ private:
+  std::vector<uint8_t> bytes_;
+  uint32_t count_ = 0;
 };
 
 // Takes the engine's answer to scan_request(); strips prefixes, record headers and values that were

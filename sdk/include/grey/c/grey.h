@@ -140,6 +140,12 @@ struct grey_kv_txn_request;
 struct grey_kv_txn_done;
 struct grey_kv_txns;
 struct grey_kv_batching;
+struct grey_kv_demand;
+struct grey_kv_count;
+struct grey_kv_count_done;
+struct grey_kv_ranges;
+struct grey_kv_folder_level;
+struct grey_kv_folders;
 struct grey_kv_keyspace_port;
 struct grey_kv_keyspace_listener;
 struct grey_kv_keyspace_port_observer;
@@ -169,10 +175,6 @@ struct grey_kv_session;
 struct grey_kv_lease_sessions;
 struct grey_kv_namespace_done;
 struct grey_kv_namespaces;
-struct grey_kv_demand;
-struct grey_kv_count;
-struct grey_kv_count_done;
-struct grey_kv_ranges;
 struct grey_kv_stale_backups;
 struct grey_memory_claim;
 struct grey_connection_load;
@@ -1972,6 +1974,62 @@ struct grey_kv_batching {
   const struct grey_kv_batching_functions *functions;
 };
 
+struct grey_kv_demand_functions {
+  uint32_t (*is_wanted)(struct grey_kv_demand *self);
+};
+struct grey_kv_demand {
+  const struct grey_kv_demand_functions *functions;
+};
+
+struct grey_kv_count {
+  uint32_t code;
+  const char *message;
+  uint64_t keys;
+  struct grey_byte_view last;
+  uint64_t age_ms;
+};
+
+struct grey_kv_count_done_functions {
+  void (*counted)(struct grey_kv_count_done *self, const struct grey_kv_count *count);
+};
+struct grey_kv_count_done {
+  const struct grey_kv_count_done_functions *functions;
+};
+
+#define GREY_KV_RANGES_ID "grey.kv_ranges/1"
+struct grey_kv_ranges_functions {
+  struct grey_object *(*query)(struct grey_kv_ranges *self, const char *interface_id);
+  void (*retain)(struct grey_kv_ranges *self);
+  void (*release)(struct grey_kv_ranges *self);
+  void (*list)(struct grey_kv_ranges *self, const struct grey_kv_range_request *request, struct
+      grey_kv_demand *demand, struct grey_kv_range_done *done);
+  void (*count)(struct grey_kv_ranges *self, const struct grey_kv_range_request *request, struct
+      grey_kv_demand *demand, struct grey_kv_count_done *done);
+  uint32_t (*delete_batch_size)(struct grey_kv_ranges *self);
+};
+struct grey_kv_ranges {
+  const struct grey_kv_ranges_functions *functions;
+};
+
+struct grey_kv_folder_level {
+  struct grey_byte_view separator;
+  uint32_t prefix_size;
+  uint32_t limit;
+};
+
+#define GREY_KV_FOLDERS_ID "grey.kv_folders/1"
+struct grey_kv_folders_functions {
+  struct grey_object *(*query)(struct grey_kv_folders *self, const char *interface_id);
+  void (*retain)(struct grey_kv_folders *self);
+  void (*release)(struct grey_kv_folders *self);
+  void (*list)(struct grey_kv_folders *self, const struct grey_kv_range_request *request, const
+      struct grey_kv_folder_level *level, struct grey_kv_demand *demand, struct grey_kv_range_done
+      *done);
+};
+struct grey_kv_folders {
+  const struct grey_kv_folders_functions *functions;
+};
+
 struct grey_kv_keyspace_port {
   const char *keyspace;
   uint32_t port;
@@ -2386,43 +2444,6 @@ struct grey_kv_namespaces_functions {
 };
 struct grey_kv_namespaces {
   const struct grey_kv_namespaces_functions *functions;
-};
-
-struct grey_kv_demand_functions {
-  uint32_t (*is_wanted)(struct grey_kv_demand *self);
-};
-struct grey_kv_demand {
-  const struct grey_kv_demand_functions *functions;
-};
-
-struct grey_kv_count {
-  uint32_t code;
-  const char *message;
-  uint64_t keys;
-  struct grey_byte_view last;
-  uint64_t age_ms;
-};
-
-struct grey_kv_count_done_functions {
-  void (*counted)(struct grey_kv_count_done *self, const struct grey_kv_count *count);
-};
-struct grey_kv_count_done {
-  const struct grey_kv_count_done_functions *functions;
-};
-
-#define GREY_KV_RANGES_ID "grey.kv_ranges/1"
-struct grey_kv_ranges_functions {
-  struct grey_object *(*query)(struct grey_kv_ranges *self, const char *interface_id);
-  void (*retain)(struct grey_kv_ranges *self);
-  void (*release)(struct grey_kv_ranges *self);
-  void (*list)(struct grey_kv_ranges *self, const struct grey_kv_range_request *request, struct
-      grey_kv_demand *demand, struct grey_kv_range_done *done);
-  void (*count)(struct grey_kv_ranges *self, const struct grey_kv_range_request *request, struct
-      grey_kv_demand *demand, struct grey_kv_count_done *done);
-  uint32_t (*delete_batch_size)(struct grey_kv_ranges *self);
-};
-struct grey_kv_ranges {
-  const struct grey_kv_ranges_functions *functions;
 };
 
 #define GREY_KV_STALE_BACKUPS_ID "grey.kv_stale_backups/1"
