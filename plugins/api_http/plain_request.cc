@@ -47,7 +47,7 @@ bool read_start(std::string_view line, Request* request) {
                                                 : Method::other;
   if (request->method == Method::other || !line.ends_with(kHttpVersion)) return false;
   const std::string_view target = line.substr(4, line.size() - 4 - kHttpVersion.size());
-  if (!std::all_of(target.begin(), target.end(), is_visible)) return false;
+  if (target.find(' ') != target.npos) return false;  // take_line() has checked the rest
   request->target = target;
   return true;
 }

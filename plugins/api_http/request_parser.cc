@@ -15,6 +15,7 @@ namespace beast = boost::beast::http;
 
 }  // namespace
 
+// Exists only during a request that read_plain_request() does not take.
 struct RequestParser::State {
   explicit State(const ParserLimits& limits) : body(limits.body_bytes, limits.header_bytes) {
     head.header_limit(limits.header_bytes);
@@ -27,43 +28,45 @@ struct RequestParser::State {
   bool continue_told = false;
 };
 
-RequestParser::RequestParser(ParserLimits limits)
-    : limits_(limits), state_(std::make_unique<State>(limits)) {}
+RequestParser::RequestParser(ParserLimits limits) : limits_(limits) {}
 
 RequestParser::~RequestParser() = default;
 
 bool RequestParser::in_request() const {
-  return state_->head.got_some();
+  return state_ && state_->head.got_some();
 }
 
 const Request* RequestParser::head() const {
-  return state_->head.is_header_done() ? &state_->head.request() : nullptr;
+  return state_ && state_->head.is_header_done() ? &state_->head.request() : nullptr;
 }
 
 uint64_t RequestParser::buffered() const {
+  if (!state_) return 0;
   return state_->pending.capacity() + state_->head.request().target.capacity() +
          state_->body.held_bytes();
 }
 
 uint64_t RequestParser::expected_bytes() const {
+  if (!state_) return 0;
   return state_->head_bytes + state_->pending.size() + state_->body.expected_bytes();
 }
 
 bool RequestParser::take_expectation() {
-  return state_->head.is_header_done() && !state_->body.complete() &&
+  return state_ && state_->head.is_header_done() && !state_->body.complete() &&
          state_->head.expects_continue() && !std::exchange(state_->continue_told, true);
 }
 
 RequestParser::Outcome RequestParser::feed(ByteView bytes, uint64_t* taken) {
   const std::string_view input = text_of(bytes);
   *taken = 0;
-  if (fault_.status == 0 && !in_request() && state_->pending.empty()) {
+  if (fault_.status == 0 && !in_request() && (!state_ || state_->pending.empty())) {
     if (read_plain_request(input, limits_, &plain_.emplace(), taken)) {
-      state_->head_bytes = 0;  // of the empty lines before it
+      state_.reset();  // of the empty lines before it
       return Outcome::request;
     }
     plain_.reset();
   }
+  if (!state_) state_ = std::make_unique<State>(limits_);
   if (fault_.status == 0 && !state_->head.is_header_done()) *taken = read_head(input);
   if (fault_.status != 0) return Outcome::fault;
   if (!state_->head.is_header_done()) return Outcome::need_more;
@@ -137,7 +140,7 @@ Request RequestParser::take_request() {
   Request request = state_->head.take();
   request.body = StringOwner::wrap(state_->body.take());
   request.held_bytes = request.target.capacity() + request.body.size();
-  state_ = std::make_unique<State>(limits_);
+  state_.reset();
   return request;
 }
 

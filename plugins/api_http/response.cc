@@ -167,8 +167,12 @@ std::string_view date_field(uint64_t wall_ms) {
 }
 
 void append_head(const Response& response, bool keep_alive, uint64_t wall_ms, std::string* out) {
-  out->append("HTTP/1.1 ").append(std::to_string(response.status)).push_back(' ');
-  out->append(reason_of(response.status)).append("\r\n");
+  if (response.status == 200) {
+    out->append("HTTP/1.1 200 OK\r\n");
+  } else {
+    out->append("HTTP/1.1 ").append(std::to_string(response.status)).push_back(' ');
+    out->append(reason_of(response.status)).append("\r\n");
+  }
   if (response.source) {
     if (response.in_chunks) out->append("Transfer-Encoding: chunked\r\n");
   } else if (response.may_have_body()) {

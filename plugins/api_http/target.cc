@@ -41,7 +41,7 @@ std::optional<boost::urls::url_view> parse_form(std::string_view text) {
 
 std::optional<Target> parse_target(std::string_view text, bool plus_is_space) {
   // Most targets are a path that stands for itself.
-  if (text.starts_with('/') && std::all_of(text.begin(), text.end(), is_literal)) {
+  if (text.starts_with('/') && std::ranges::all_of(text, [](char c) { return is_literal(c); })) {
     return Target{std::string(text), {}};
   }
   const auto parsed = parse_form(text);

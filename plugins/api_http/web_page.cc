@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/url/authority_view.hpp>
 #include <boost/url/parse.hpp>
+#include <string_view>
 
 namespace grey::http {
 namespace {
@@ -30,6 +31,18 @@ std::optional<std::string> host_name_in(const std::string& host) {
   return lower_case(named->host()).substr(1);
 }
 
+// Whether it is a lower-case name or an IPv4 address, with an optional port. Those need no parser.
+bool is_plain_host(std::string_view host) {
+  bool in_port = false;
+  for (const char c : host) {
+    if (c >= '0' && c <= '9') continue;
+    if (in_port) return false;
+    in_port = c == ':';
+    if (!in_port && c != '.' && c != '-' && (c < 'a' || c > 'z')) return false;
+  }
+  return true;
+}
+
 bool is_ours(const std::string& name, const std::vector<std::string>& hosts,
              const MemberHosts* members) {
   return name == "localhost" || (hosts.empty() && members && members->contains(name)) ||
@@ -54,12 +67,14 @@ bool is_foreign(const Request& request, const std::string& host, bool ours) {
 std::optional<Response> refuse_by_origin(const Request& request,
                                          const std::vector<std::string>& hosts,
                                          const MemberHosts* members) {
+  const bool allows_any_name = hosts.empty() && !request.origin && !request.fetch_site;
+  if (allows_any_name && request.host && is_plain_host(*request.host)) return std::nullopt;
   const std::string host = lower_case(request.host.value_or(""));
   const auto name = host_name_in(host);
   if (!name) {
     return error_response(400, "bad_request", "the Host header is malformed");
   }
-  if (hosts.empty() && !request.origin && !request.fetch_site) return std::nullopt;  // most clients
+  if (allows_any_name) return std::nullopt;
   const bool ours = is_ours(*name, hosts, members);
   if (!ours && !hosts.empty() && request.host) {
     return error_response(421, "unknown_host",

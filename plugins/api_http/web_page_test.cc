@@ -80,7 +80,8 @@ TEST(WebPage, ClientsWithoutABrowserPassUnderAnyName) {
 
 TEST(WebPage, AHostThatIsNoneIsRefused) {
   Request request;
-  for (const char* host : {"a b", "user@host", "host:port", "a/b", "a, b", "[::1"}) {
+  for (const char* host :
+       {"a b", "user@host", "host:port", "a/b", "a, b", "[::1", "a:1:2", "a:1.2"}) {
     request.host = host;
     EXPECT_EQ(refused(request), 400) << host;
   }

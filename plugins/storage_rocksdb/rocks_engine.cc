@@ -1,5 +1,7 @@
 #include "rocks_engine.h"
 
+#include <rocksdb/perf_level.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -220,7 +222,7 @@ std::vector<const WriteOp*> in_order_of_keys(const WriteBatch& batch) {
   std::vector<const WriteOp*> ops(batch.op_count);
   std::iota(ops.begin(), ops.end(), batch.ops);
   const auto is_range = [](const WriteOp* op) { return op->kind == WriteKind::erase_range; };
-  if (std::any_of(ops.begin(), ops.end(), is_range)) return ops;
+  if (ops.size() < 2 || std::any_of(ops.begin(), ops.end(), is_range)) return ops;
   std::stable_sort(ops.begin(), ops.end(), [](const WriteOp* a, const WriteOp* b) {
     return text_of(a->key) < text_of(b->key);
   });
@@ -246,6 +248,8 @@ Status RocksEngine::write_now(const WriteBatch& batch, bool may_wait) {
   if (!find(batch.partition, &entry))
     return make_status(StatusCode::not_found, "no such partition");
   if (!fits(kLimits, batch)) return too_large();
+  // RocksDB would count each key comparison in thread-local storage. Scans turn that on again.
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
   rocksdb::WriteBatch ops(encoded_bytes(batch));  // growing it would copy large values
   std::string key = data_prefix(batch.partition, entry.position.generation);
   std::string end;

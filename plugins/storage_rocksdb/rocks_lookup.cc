@@ -1,5 +1,7 @@
 #include "rocks_lookup.h"
 
+#include <rocksdb/perf_level.h>
+
 #include <memory>
 #include <mutex>
 
@@ -50,6 +52,7 @@ rocksdb::Status KeyLookup::get_cached(rocksdb::DB* db, const rocksdb::Slice& key
   if (cautious) --cautious_gets_;
   rocksdb::ReadOptions options;
   if (cautious) options.read_tier = rocksdb::kBlockCacheTier;
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);  // see RocksEngine::write_now()
   const NonBlockingReads reads;
   const rocksdb::Status status = db->Get(options, db->DefaultColumnFamily(), key, value);
   // For a table that is not open, RocksDB returns an empty value to say that it may hold the key.

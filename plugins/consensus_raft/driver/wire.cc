@@ -14,6 +14,15 @@ Term get_term(WireReader* in) {
 LogIndex get_index(WireReader* in) {
   return LogIndex(in->number<uint64_t>());
 }
+// Appends once, which is several times faster than once per number.
+template <typename... Numbers>
+void put_numbers(ByteWriter* out, Numbers... numbers) {
+  uint8_t bytes[(sizeof(Numbers) + ...)];
+  WireMemory memory(bytes);
+  WireWriter writer(&memory);
+  (writer.number(numbers), ...);
+  out->put_bytes({bytes, sizeof(bytes)});
+}
 void put_flag(bool flag, ByteWriter* out) {
   out->put(static_cast<uint8_t>(flag));
 }
@@ -56,14 +65,11 @@ void get_body(WireReader* in, VoteResponse* body) {
 
 // Indexes are not sent: entries follow `previous` without gap.
 void put_body(const AppendRequest& body, ByteWriter* out) {
-  put_position(body.previous, out);
-  out->put(body.commit.value());
-  out->put(static_cast<uint32_t>(body.entries.size()));
+  put_numbers(out, body.previous.term.value(), body.previous.index.value(), body.commit.value(),
+              static_cast<uint32_t>(body.entries.size()));
   for (const Entry& entry : body.entries) {
-    out->put(entry.term.value());
-    out->put(entry.timestamp_ms);
-    out->put(entry.opaque);
-    out->put(static_cast<uint8_t>(entry.type));
+    put_numbers(out, entry.term.value(), entry.timestamp_ms, entry.opaque,
+                static_cast<uint8_t>(entry.type));
     out->put_sized(entry.payload.view());
   }
 }
@@ -108,10 +114,8 @@ void get_body(WireReader* in, AppendRequest* body) {
 }
 
 void put_body(const AppendResponse& body, ByteWriter* out) {
-  put_flag(body.rejected, out);
-  out->put(body.index.value());
-  put_position(body.hint, out);
-  put_flag(body.damaged, out);
+  put_numbers(out, static_cast<uint8_t>(body.rejected), body.index.value(), body.hint.term.value(),
+              body.hint.index.value(), static_cast<uint8_t>(body.damaged));
 }
 void get_body(WireReader* in, AppendResponse* body) {
   body->rejected = get_flag(in);
@@ -120,12 +124,9 @@ void get_body(WireReader* in, AppendResponse* body) {
   body->damaged = get_flag(in);
 }
 void put_body(const Heartbeat& body, ByteWriter* out) {
-  put_position(body.commit, out);
-  out->put(body.round);
-  put_flag(body.quiesce, out);
-  out->put(body.echo_ns);
-  out->put(body.leader_commit.value());
-  out->put(body.stable.value());
+  put_numbers(out, body.commit.term.value(), body.commit.index.value(), body.round,
+              static_cast<uint8_t>(body.quiesce), body.echo_ns, body.leader_commit.value(),
+              body.stable.value());
 }
 void get_body(WireReader* in, Heartbeat* body) {
   body->commit = get_position(in);
@@ -298,13 +299,9 @@ std::optional<LivenessMessage> get_liveness(WireReader* reader) {
 }
 
 void put_message(uint32_t group, const Message& message, ByteWriter* out) {
-  out->put(group);
-  const size_t size_at = out->size();
-  out->put(uint32_t{0});
-  out->put(message.from.value());
-  out->put(message.to.value());
-  out->put(message.term.value());
-  out->put(static_cast<uint8_t>(message.body.index()));
+  const size_t size_at = out->size() + sizeof(group);
+  put_numbers(out, group, uint32_t{0}, message.from.value(), message.to.value(),
+              message.term.value(), static_cast<uint8_t>(message.body.index()));
   std::visit([out](const auto& body) { put_body(body, out); }, message.body);
   out->put_at(size_at, static_cast<uint32_t>(out->size() - size_at - sizeof(uint32_t)));
 }

@@ -44,6 +44,8 @@ void KeyspaceReplyWriter::add(const KvVersionedItem& item) {
 
 void KeyspaceReplyWriter::add(const KvVersionedResult& result) {
   if (!is_wanted_) return;
+  constexpr size_t kUsualResultBytes = 95;  // two results
+  if (results_.empty()) results_.reserve(kUsualResultBytes);
   WireWriter writer(&results_);
   writer.number(result.operation);
   writer.number(static_cast<uint8_t>(result.more));
