@@ -90,6 +90,7 @@ Object* MisreadingStorage::query(const char* interface_id) noexcept {
 }
 
 Status MisreadingStorage::try_get(uint32_t partition, ByteView key, ValueSink* sink) noexcept {
+  ++operations_.reads;
   const Status status = FaultyPartition{faults_, partition}.read(key);
   if (status.ok()) return engine_->try_get(partition, key, sink);
   // Exercises both the synchronous and the asynchronous error path.
@@ -98,6 +99,7 @@ Status MisreadingStorage::try_get(uint32_t partition, ByteView key, ValueSink* s
 
 void MisreadingStorage::submit_get(Loop* loop, uint32_t partition, ByteView key,
                                    ValueDone* done) noexcept {
+  ++operations_.reads;
   const Status status = FaultyPartition{faults_, partition}.read(key);
   if (status.ok()) return engine_->submit_get(loop, partition, key, done);
   post(loop, [status, done] { done->got(status, {}); });
@@ -105,11 +107,13 @@ void MisreadingStorage::submit_get(Loop* loop, uint32_t partition, ByteView key,
 
 void MisreadingStorage::submit_scan(Loop* loop, const ScanRequest* request,
                                     ScanDone* done) noexcept {
+  ++operations_.reads;
   const FaultyPartition partition{faults_, request->partition};
   engine_->submit_scan(loop, request, std::make_unique<FaultyScan>(partition, done).release());
 }
 
 Status MisreadingStorage::open_view(uint32_t partition, StorageView** out) noexcept {
+  ++operations_.reads;
   const Status status = engine_->open_view(partition, out);
   if (status.ok()) *out = make_ref<FaultyView>(FaultyPartition{faults_, partition}, *out).detach();
   return status;

@@ -20,10 +20,17 @@ struct ReadFault {
 // removes its fault.
 using ReadFaults = std::map<uint32_t, ReadFault>;
 
+struct EngineOperations {
+  uint64_t reads = 0;   // gets, scans and views
+  uint64_t writes = 0;  // puts and erases
+};
+
 class MisreadingStorage final : public testkit::Service<Storage> {
  public:
   MisreadingStorage(Storage* engine, ReadFaults* faults, const std::set<uint32_t>* stalled)
       : engine_(engine), faults_(faults), stalled_(stalled) {}
+
+  const EngineOperations& operations() const { return operations_; }
 
   Object* query(const char* interface_id) noexcept override;
   Status try_get(uint32_t partition, ByteView key, ValueSink* sink) noexcept override;
@@ -41,9 +48,11 @@ class MisreadingStorage final : public testkit::Service<Storage> {
   }
   Status try_write(const WriteBatch* batch) noexcept override {
     if (stalled_->contains(batch->partition)) return make_status(StatusCode::busy);
+    operations_.writes += batch->op_count;
     return engine_->try_write(batch);
   }
   void submit_write(Loop* loop, const WriteBatch* batch, Completion* done) noexcept override {
+    operations_.writes += batch->op_count;
     engine_->submit_write(loop, batch, done);
   }
   ByteView import_label(uint32_t partition) noexcept override {
@@ -61,6 +70,7 @@ class MisreadingStorage final : public testkit::Service<Storage> {
   Storage* engine_;
   ReadFaults* faults_;
   const std::set<uint32_t>* stalled_;  // partitions
+  EngineOperations operations_;
 };
 
 }  // namespace grey::sim

@@ -98,6 +98,7 @@ class SimDaemon final : private PeerObserver {
   // Calls `function` on a random loop. The service is null unless the daemon is serving.
   void on_service(std::function<void(Loop*, KvService*)> function);
 
+  const EngineOperations& engine_operations() const { return misreading_storage_->operations(); }
   const CountingPeers& sent() const { return *counting_peers_; }
   Storage* storage() { return storage_.get(); }
   testkit::SimProcess* process() { return process_; }

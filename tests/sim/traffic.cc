@@ -4,13 +4,10 @@
 #include <charconv>
 #include <cstdio>
 #include <cstdlib>
-#include <deque>
-#include <numeric>
 #include <string_view>
 
-#include "grey/testkit/sim_network.h"
+#include "fault_free_cluster.h"
 #include "plugin_plan.h"
-#include "sim_daemon.h"
 
 namespace grey::sim {
 namespace {
@@ -74,32 +71,15 @@ struct Traffic {
 
 class TrafficRun {
  public:
-  TrafficRun(const TrafficShape& shape, const PluginSet& plugins) : shape_(shape) {
-    options_.nodes = shape.nodes;
-    options_.target = Target::kv;
-    options_.varies_plugins = false;
-    std::vector<uint32_t> founders(shape.nodes);
-    std::iota(founders.begin(), founders.end(), 1);
-    for (const uint32_t number : founders) {
-      testkit::SimProcess* process =
-          nodes_.emplace_back(&world_, &network_, number).boot(shape.loops);
-      daemons_.emplace_back(process, plugins, options_, Judges{&judge_}, nullptr,
-                            &disks_.emplace_back(), nullptr, founders);
-      process->settings["storage.shards"] = std::to_string(shape.shards);
-      daemons_.back().start();
-    }
-  }
+  TrafficRun(const TrafficShape& shape, const PluginSet& plugins)
+      : shape_(shape), cluster_(plugins, shape.nodes, shape.shards, shape.loops) {}
 
   // Prints the counts. Returns why they are invalid, or "".
   std::string measure() {
-    while (!startup_problem().empty()) {
-      if (world_.now_ns() >= kStartupLimitNs) return startup_problem();
-      advance(kSecondNs);
-    }
-    advance(kSettleNs);
+    if (std::string problem = cluster_.settle(); !problem.empty()) return problem;
     std::printf("%u nodes, %u shards, %u loops, %u requests/s\n%-24s %10s %10s\n", shape_.nodes,
                 shape_.shards, shape_.loops, shape_.rate, "", "messages", "bytes");
-    const Traffic idle = per_second([this] { advance(kIdleNs); });
+    const Traffic idle = per_second([this] { cluster_.advance(kIdleNs); });
     print("idle, per node and second", idle, shape_.nodes);
     for (const OpKind kind : {OpKind::put, OpKind::get}) {
       // The warm-up wakes quiesced shards and lets the nodes learn their leaders.
@@ -111,11 +91,10 @@ class TrafficRun {
             {busy.messages - idle.messages, busy.bytes - idle.bytes}, shape_.rate);
       next_key_ = 0;
     }
-    return judge_.verdict();
+    return cluster_.verdict();
   }
 
  private:
-  static constexpr uint64_t kStartupLimitNs = 60 * kSecondNs;
   static constexpr uint64_t kSettleNs = 15 * kSecondNs;
   static constexpr uint64_t kIdleNs = 20 * kSecondNs;  // two rounds of the placement planner
   static constexpr uint64_t kValueBytes = 100;
@@ -124,24 +103,9 @@ class TrafficRun {
     std::printf("%-25s %9.2f %10.0f\n", label, traffic.messages / divisor, traffic.bytes / divisor);
   }
 
-  void advance(uint64_t duration_ns) { world_.run_until(world_.now_ns() + duration_ns); }
-
-  std::string startup_problem() {
-    for (SimDaemon& daemon : daemons_) {
-      const std::string& name = daemon.process()->node()->name();
-      if (!daemon.serving()) return name + " has not started: " + daemon.problem();
-      if (!daemon.consensus()->groups().contains(kControlGroup)) {
-        return name + " has no replica of the control group";
-      }
-      const Identity& identity = daemon.process()->node()->identity();
-      if (identity.level != identity.highest_level) return name + " has an old feature level";
-    }
-    return "";
-  }
-
-  Traffic total() const {
+  Traffic total() {
     Traffic sum;
-    for (const SimDaemon& daemon : daemons_) {
+    for (const SimDaemon& daemon : cluster_.daemons()) {
       sum.messages += static_cast<double>(daemon.sent().messages());
       sum.bytes += static_cast<double>(daemon.sent().bytes());
     }
@@ -168,22 +132,16 @@ class TrafficRun {
       // Also keeps the daemon from turning some puts into transactions.
       request.pipeline_loop = static_cast<uint32_t>(world_.random().below(shape_.loops));
       ++unsuccessful_;
-      SimDaemon& daemon = daemons_[world_.random().below(shape_.nodes)];
-      daemon.serve(request, [this](const ClientAnswer& answer) {
+      cluster_.any_daemon().serve(request, [this](const ClientAnswer& answer) {
         if (answer.kind == ClientAnswer::Kind::done && answer.revision != 0) --unsuccessful_;
       });
-      advance(kSecondNs / shape_.rate);
+      cluster_.advance(kSecondNs / shape_.rate);
     }
   }
 
   const TrafficShape shape_;
-  SimOptions options_;
-  testkit::SimWorld world_{1};
-  testkit::SimNetwork network_{&world_};
-  RaftJudge judge_;
-  std::deque<testkit::SimNode> nodes_;
-  std::deque<EngineDisk> disks_;
-  std::deque<SimDaemon> daemons_;
+  FaultFreeCluster cluster_;
+  testkit::SimWorld& world_ = cluster_.world();
   uint32_t next_key_ = 0;
   uint64_t unsuccessful_ = 0;  // in flight or failed
 };
