@@ -142,6 +142,13 @@ class Benchmark:
                 figures = cluster.bench("mixed", "--rate", rate, *self.window, warmup=self.warmup)
                 yield f"90% gets at {rate:,}/s", figures
 
+    def sustained(self) -> Rows:
+        with self.large() as cluster:
+            cluster.bench("get", *self.window)  # fills the cache
+            figures = cluster.bench("mixed", "--rate", self.options.rate, "--seconds", self.options.minutes * 60,
+                                    warmup=self.warmup)
+            yield f"90% gets at {self.options.rate:,}/s for {self.options.minutes:g} minutes", figures
+
     def restart(self) -> Rows:
         with self.large() as cluster:
             cluster.bench("mixed", "--rate", 10000, *self.window, warmup=self.warmup)
@@ -219,7 +226,7 @@ class Benchmark:
 PHASES: dict[str, Callable[[Benchmark], Rows]] = {
     "get": Benchmark.get, "mixed": Benchmark.mixed, "restart": Benchmark.restart, "deletes": Benchmark.deletes,
     "backup": Benchmark.backup, "fsck": Benchmark.fsck, "add-member": Benchmark.add_member,
-    "loops": Benchmark.loops, "tls": Benchmark.tls, "tokens": Benchmark.tokens}
+    "loops": Benchmark.loops, "tls": Benchmark.tls, "tokens": Benchmark.tokens, "sustained": Benchmark.sustained}
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -231,6 +238,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--memory", default="1GiB", help="runtime.memory of each node (default: 1GiB)")
     parser.add_argument("--small-cache", default="43MiB", help="block_cache of the second get row (default: 43MiB)")
     parser.add_argument("--seconds", type=float, default=20, help="of each measurement (default: 20)")
+    parser.add_argument("--rate", type=int, default=1700, help="requests per second of sustained (default: 1700)")
+    parser.add_argument("--minutes", type=float, default=10, help="of sustained (default: 10)")
     parser.add_argument("--rounds", type=int, default=5, help="of 2 s, where clusters are compared (default: 5)")
     parser.add_argument("--build-dir", type=lambda text: str(Path(text).resolve()),
                         default=str(Path(__file__).resolve().parents[2] / "build/release"))
@@ -240,8 +249,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error(f"unknown phase {unknown.pop()}; choose from {', '.join(PHASES)}")
     if not 1 <= options.keys <= 1_000_000_000:
         parser.error("--keys must be from 1 to 1000000000")
-    if options.rounds < 1 or options.seconds <= 0:
-        parser.error("--rounds and --seconds must be positive")
+    if min(options.rounds, options.seconds, options.rate, options.minutes) <= 0:
+        parser.error("--rounds, --seconds, --rate and --minutes must be positive")
     if not Path(options.build_dir, "bin", "grey_bench").exists():
         parser.error(f"no bin/grey_bench in {options.build_dir}; build the release preset or set --build-dir")
     return options

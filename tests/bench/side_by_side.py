@@ -3,6 +3,7 @@
 import argparse
 import copy
 import signal
+import statistics
 import sys
 import tempfile
 from contextlib import ExitStack
@@ -21,7 +22,10 @@ Systems = dict[str, tuple[Cluster, list[str]]]  # with their load generators
 
 
 def start_systems(options: argparse.Namespace, stack: ExitStack) -> Systems:
-    programs = build_load_generators(options)
+    programs = {"grey": [f"{options.build_dir}/bin/grey_bench"],
+                "etcd": [f"{options.build_dir}/bench/peer_bench", "--system", "etcd"]}
+    if not options.no_build:
+        build_load_generators(options)
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=options.work_dir)))
     builds = {"this build": options.build_dir} | ({"baseline": options.baseline} if options.baseline else {})
     systems: Systems = {
@@ -47,10 +51,12 @@ def measure(load: str, systems: Systems, options: argparse.Namespace) -> None:
             results[name].append(Bench(cluster, program, options).measure(operation, connections, run))
     for name, runs in results.items():
         rates = [run["ops_per_s"] for run in runs]
+        ratio = statistics.median(ours["server_cpu_us_per_op"] / run["server_cpu_us_per_op"]
+                                  for ours, run in zip(results["this build"], runs))
         cells = [load, name, number(median(runs, "ops_per_s")), f"{number(min(rates))}..{number(max(rates))}",
                  *(number(median(runs, field) / 1e3) for field in ("p50_us", "p99_us")),
                  number(median(runs, "server_cpu_us_per_op")), str(sum(run["errors"] for run in runs)),
-                 f"{median(runs, 'other_cores'):.2f}"]
+                 f"{median(runs, 'other_cores'):.2f}", f"{ratio:.2f}"]
         print(f"| {' | '.join(cells)} |", flush=True)
 
 
@@ -59,6 +65,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--build-dir", default=str(Path(__file__).resolve().parents[2] / "build/release"))
     parser.add_argument("--baseline", help="the build directory of another version")
     parser.add_argument("--no-etcd", dest="systems", action="store_const", const=["grey"], default=["grey", "etcd"])
+    parser.add_argument("--no-build", action="store_true", help="use the load generators that are in --build-dir")
     parser.add_argument("--loads", type=comma_list, default=list(LOADS), help=f"comma-separated ({','.join(LOADS)})")
     parser.add_argument("--seconds", type=float, default=2, help="measured time of a run (2)")
     parser.add_argument("--runs", type=int, default=3, help="of each system and load (3)")
@@ -80,8 +87,9 @@ def main() -> int:
         require_real_disk(options.work_dir)
         with ExitStack() as stack:
             systems = start_systems(options, stack)
-            print("| load | system | requests/s | min..max | p50 ms | p99 ms | server CPU µs | errors | other cores |")
-            print("|---" * 9 + "|")
+            print("| load | system | requests/s | min..max | p50 ms | p99 ms | server CPU µs | errors | other cores "
+                  "| this build's CPU over it |")
+            print("|---" * 10 + "|")
             for load in options.loads:
                 measure(load, systems, options)
     except (BenchError, OSError) as error:

@@ -34,18 +34,37 @@ class System(NamedTuple):
     urls: list[str]
     pids: list[int]
 
-    def load(self, mode: str, *numbers: int) -> float:
-        return float(subprocess.check_output(
-            [str(programs.go_client("load")), ",".join(self.urls), mode, *map(str, numbers)], env={"LANG": "C"}))
+    def command(self, mode: str, *numbers: int) -> list[str]:
+        return [str(programs.go_client("load")), ",".join(self.urls), mode, *map(str, numbers)]
+
+    def load(self, mode: str, *numbers: int) -> bytes:
+        return subprocess.check_output(self.command(mode, *numbers), env={"LANG": "C"})
+
+    def measure(self, mode: str, seconds: int) -> tuple[float, float]:
+        """A list's seconds or else the rate, and the servers' CPU seconds per list or request."""
+        command = self.command(mode, KEYS, seconds)
+        with subprocess.Popen(command, stdout=subprocess.PIPE, env={"LANG": "C"}) as client:
+            assert client.stdout
+            if mode != "list":
+                client.stdout.readline()  # it first lists the keys, which must not count
+            before = self.cpu_seconds()
+            numbers = [float(word) for word in client.stdout.read().split()]
+        cpu_s = self.cpu_seconds() - before
+        if client.returncode != 0:
+            raise subprocess.CalledProcessError(client.returncode, command)
+        return (numbers[0], cpu_s) if mode == "list" else (numbers[0] / numbers[1], cpu_s / numbers[0])
 
     def cpu_seconds(self) -> float:
         return sum(map(cpu_seconds, self.pids))
 
 
 @contextlib.contextmanager
-def grey(keyspaces: Sequence[str] = (), memory_mib: int = 0) -> Iterator[tuple[System, EtcdCluster]]:
+def grey(keyspaces: Sequence[str] = (), memory_mib: int = 0,
+         build_dir: Path | None = None) -> Iterator[tuple[System, EtcdCluster]]:
     cluster = EtcdCluster(shards=32, keyspaces=keyspaces)
     try:
+        if build_dir:
+            cluster.greyd = str(build_dir.resolve() / "bin/greyd")
         if memory_mib:
             cluster.more = f"runtime: {{memory: {memory_mib}MiB}}\n"
             for node in cluster.nodes:
@@ -79,18 +98,23 @@ def etcd(directory: Path) -> Iterator[System]:
 
 def measure_speed(options: argparse.Namespace) -> None:
     modes = (["get", "update"] if "rates" in options.parts else []) + (["list"] if "list" in options.parts else [])
-    with grey() as (ours, cluster), etcd(Path(cluster.directory)) as theirs:
-        for system in (ours, theirs):
+    with grey() as (ours, cluster), etcd(Path(cluster.directory)) as theirs, contextlib.ExitStack() as stack:
+        systems = [ours, theirs]
+        if options.baseline:
+            systems.insert(1, stack.enter_context(grey(build_dir=options.baseline))[0]._replace(name="baseline"))
+        for system in systems:
             system.load("fill", KEYS)
         for mode in modes:
-            results: dict[str, list[tuple[float, float]]] = {ours.name: [], theirs.name: []}
-            for system in (ours, theirs) * options.runs:
-                before = system.cpu_seconds()
-                results[system.name].append((system.load(mode, KEYS, options.seconds), system.cpu_seconds() - before))
+            results: dict[str, list[tuple[float, float]]] = {system.name: [] for system in systems}
+            for system in systems * options.runs:
+                results[system.name].append(system.measure(mode, options.seconds))
             for name, runs in results.items():
                 value, cpu_s = (statistics.median(column) for column in zip(*runs))
-                figure = f"{value:.2f} s" if mode == "list" else f"{value:,.0f} requests/s"
-                print(f"{mode}, {name}: {figure}, with {cpu_s:.1f} s of the servers' CPU", flush=True)
+                figure = (f"{value:.2f} s, with {cpu_s:.1f} s" if mode == "list"
+                          else f"{value:,.0f} requests/s, each with {cpu_s * 1e6:.1f} µs")
+                ratio = statistics.median(own[1] / run[1] for own, run in zip(results[ours.name], runs))
+                comparison = "" if name == ours.name else f"; Grey needs {ratio:.2f} of that"
+                print(f"{mode}, {name}: {figure} of the servers' CPU{comparison}", flush=True)
 
 
 def measure_memory() -> None:
@@ -151,6 +175,7 @@ def main() -> None:
     harness.add_arguments(parser)
     parts = ["rates", "list", "memory", "disk", *scale.PARTS]
     parser.add_argument("--parts", nargs="+", choices=parts, default=parts)
+    parser.add_argument("--baseline", type=Path, help="the build directory of another version, for rates and list")
     parser.add_argument("--runs", type=int, default=3, help="of each system, in turns")
     parser.add_argument("--seconds", type=int, default=4, help="of a run or round")
     parser.add_argument("--rounds", type=int, default=30, help="of churn and compaction")

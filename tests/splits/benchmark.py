@@ -4,6 +4,7 @@
 pause:   the slowest put and cross-shard transaction of a splitting shard, and the copy speed
 latency: p99 of puts during splits, at a quarter of the peak rate
 memory:  the nodes' peak memory while a small and a large shard split
+cpu:     the nodes' CPU time for a split, relative to loading the same data
 
 tests/bench/side_by_side.py --baseline compares a cluster that does not split with another build.
 """
@@ -11,6 +12,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import os
 import re
 import statistics
 import sys
@@ -28,6 +30,7 @@ from harness import add_arguments, set_up, shard_tags, wait_until
 SHARDS = 4
 PUT_GOAL_MS, TXN_GOAL_MS, P99_GOAL_MS = 200, 1500, 100
 MEMORY_GOAL = 1.25  # the large shard's peak, relative to the small one's
+CPU_GOAL = 0.4
 Request = tuple[str, str, Any]
 
 
@@ -165,7 +168,48 @@ def measure_memory(options: argparse.Namespace) -> bool:
                    peaks[1] <= MEMORY_GOAL * peaks[0])
 
 
-PARTS = {"pause": measure_pause, "latency": measure_latency, "memory": measure_memory}
+def cpu_seconds_when_idle(cluster: SplitCluster) -> float:
+    """Of all nodes since their start, once background work such as compactions has ended."""
+    readings: list[float] = []
+
+    def is_idle() -> bool:
+        stats = (Path(f"/proc/{node.process.pid}/stat").read_text().rsplit(")", 1)[1].split() for node in cluster.nodes)
+        readings.append(sum(int(fields[11]) + int(fields[12]) for fields in stats) / os.sysconf("SC_CLK_TCK"))
+        return len(readings) > 1 and readings[-1] - readings[-2] < 0.05
+
+    wait_until(is_idle, STEP_LIMIT_S, "idle nodes", 1)
+    return readings[-1]
+
+
+def load_and_split(options: argparse.Namespace, build_dir: str) -> tuple[float, float, float]:
+    """The CPU seconds of each, and the split's duration."""
+    cluster = SplitCluster(1, options.engine, "1GiB")
+    cluster.greyd = str(Path(build_dir, "bin/greyd").resolve())
+    try:
+        cluster.start().wait_healthy()
+        empty = cpu_seconds_when_idle(cluster)
+        cluster.load(options.keys, options.value_size)
+        loaded = cpu_seconds_when_idle(cluster)
+        seconds = split(cluster, 0)
+        return loaded - empty, cpu_seconds_when_idle(cluster) - loaded, seconds
+    finally:
+        cluster.close(keep=options.keep)
+
+
+def measure_cpu(options: argparse.Namespace) -> bool:
+    builds = {"this build": options.build_dir} | ({"baseline": options.baseline} if options.baseline else {})
+    rounds = [{name: load_and_split(options, build) for name, build in builds.items()} for _ in range(options.runs)]
+    size, ratios = shard_mib(options, options.keys), {}
+    print("| Build | Load, CPU ms/MiB | Split, CPU ms/MiB | Ratio | Split MiB/s |\n" + "|---" * 5 + "|")
+    for name in builds:
+        load_s, split_s, seconds = (statistics.median(each[name][column] for each in rounds) for column in range(3))
+        ratios[name] = split_s / load_s
+        print(f"| {name} | {load_s * 1000 / size:.0f} | {split_s * 1000 / size:.0f} | {ratios[name]:.2f} "
+              f"| {size / seconds:.1f} |")
+    return verdict(f"a split needs at most {CPU_GOAL} of the CPU time of the load", ratios["this build"] <= CPU_GOAL)
+
+
+PARTS = {"pause": measure_pause, "latency": measure_latency, "memory": measure_memory, "cpu": measure_cpu}
 
 
 def main() -> int:
@@ -177,9 +221,11 @@ def main() -> int:
     parser.add_argument("--value-size", type=int, default=256, help="in bytes (%(default)s)")
     parser.add_argument("--factor", type=int, default=6, help="size of the large shard, in small ones (%(default)s)")
     parser.add_argument("--seconds", type=float, default=5, help="of one measurement (%(default)s)")
+    parser.add_argument("--baseline", help="the build directory of another version, for cpu")
+    parser.add_argument("--runs", type=int, default=3, help="of each build in cpu, in turns (%(default)s)")
     options = parser.parse_args()
-    if min(options.keys, options.factor, options.seconds) <= 0:
-        parser.error("--keys, --factor and --seconds must be positive")
+    if min(options.keys, options.factor, options.runs, options.seconds) <= 0:
+        parser.error("--keys, --factor, --runs and --seconds must be positive")
     set_up(options, 6 * 3600)
     results = [PARTS[part](options) for part in options.parts]
     return 0 if all(results) else 1

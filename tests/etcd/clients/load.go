@@ -1,7 +1,7 @@
-// The gRPC client of benchmark.py. It prints one number.
+// The gRPC client of benchmark.py. It prints only numbers.
 //
 //	load ENDPOINTS fill KEYS             creates the keys, and prints how many
-//	load ENDPOINTS get|update KEYS SECONDS   requests per second
+//	load ENDPOINTS get|update KEYS SECONDS   an empty line as it starts, then the requests and their seconds
 //	load ENDPOINTS list KEYS             the seconds that a list in pages of 500 takes
 package main
 
@@ -70,8 +70,9 @@ func update(client *clientv3.Client, name string, revision *int64) {
 	*revision = response.Header.Revision
 }
 
-func rate(client *clientv3.Client, writes bool, seconds int) float64 {
+func rate(client *clientv3.Client, writes bool, seconds int) (int64, float64) {
 	revisions := list(client)
+	fmt.Println()
 	var done atomic.Int64
 	var group sync.WaitGroup
 	started := time.Now()
@@ -92,7 +93,7 @@ func rate(client *clientv3.Client, writes bool, seconds int) float64 {
 		}(first)
 	}
 	group.Wait()
-	return float64(done.Load()) / time.Since(started).Seconds()
+	return done.Load(), time.Since(started).Seconds()
 }
 
 func main() {
