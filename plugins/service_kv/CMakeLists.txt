@@ -10,7 +10,7 @@ find_package(OpenSSL 3.0 REQUIRED)
 # Each element lists the modules that form one translation unit in a unity build.
 set(batches "layout,runtime,shard" "request" "txn,txn/combine,lease,watch,access"
             "control,split,sampling,diagnostics,quota,events"
-            "backup,upkeep,recovery" "cluster,." "reserved,versioned,shard/versioned")
+            "backup,upkeep,recovery" "hot" "cluster,." "reserved,versioned,shard/versioned")
 set(sources "")
 set(tests "")
 foreach(batch IN LISTS batches)
@@ -47,7 +47,7 @@ set(keyspace_tests ${tests})
 list(FILTER keyspace_tests INCLUDE REGEX "(reserved|versioned)/|^access/(admission|repository_access)_")
 list(REMOVE_ITEM tests ${keyspace_tests})
 set(shard_tests ${tests})
-list(FILTER shard_tests INCLUDE REGEX "^(layout|shard|txn)/")
+list(FILTER shard_tests INCLUDE REGEX "^(hot|layout|shard|txn)/")
 list(REMOVE_ITEM tests ${shard_tests})
 grey_add_test(service_kv_shard_test SOURCES ${shard_tests} LIBRARIES service_kv_testing LABELS unit quick)
 grey_add_test(service_kv_keyspace_test SOURCES ${keyspace_tests} LIBRARIES service_kv_testing LABELS unit quick)

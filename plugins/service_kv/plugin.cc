@@ -52,6 +52,11 @@ GREY_PLUGIN_DESCRIPTOR(
               "Maximum size of each versioned keyspace's history; above it, the oldest part is "
               "compacted early. Default: the least of four times the keyspace's quota, a tenth of "
               "the disk and a quarter of its free space, but at least 4MiB."},
+         {.name = "hot_records",
+          .type = "size",
+          .allowed = "0..64GiB",
+          .documentation = "Memory for recently used records, which saves storage engine calls; "
+                           "0B: none. Default: 1/32 of runtime.memory, up to 512MiB."},
          {.name = "max_watches",
           .type = "integer",
           .default_text = "20000",

@@ -18,6 +18,8 @@
 #include "cluster/wiped_members.h"
 #include "diagnostics/diagnostics.h"
 #include "events/event_recorder.h"
+#include "grey/glue/memory_share.h"
+#include "hot/hot_storage.h"
 #include "lease/lease_limit.h"
 #include "quota/quota_admin.h"
 #include "quota/quota_problems.h"
@@ -112,6 +114,7 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   shared_.max_leases = static_cast<uint64_t>(
       config->integer("max_leases", static_cast<int64_t>(shared_.max_leases)));
   yaml_ = read_settings(config);
+  make_hot_storage();
   make_instruments();
   shared_.memory = make_ref<NodeMemory>(host());
   shared_.corrupt = std::make_unique<CorruptionMarks>(host());
@@ -139,6 +142,18 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   return checked.ok() ? genesis_->start(error) : checked;
 }
 
+void KvPlugin::make_hot_storage() {
+  const uint64_t bytes = size_or_share(host()->config(), "hot_records", {32, 1 << 20, 512 << 20});
+  if (bytes == 0) return;
+  const auto home_of = [this](uint32_t group) { return shared_.consensus->loop_of(group); };
+  const auto failed = [this, home_of](uint32_t group, Status status) {
+    ShardReplica* replica = shared_.routers[home_of(group)]->replica(group);
+    if (replica) replica->machine_failed(status);
+  };
+  hot_storage_ = make_ref<HotStorage>(host(), shared_.storage, bytes, home_of, failed);
+  shared_.storage = hot_storage_.get();
+}
+
 void KvPlugin::make_components() {
   ConfigView* config = host()->config();
   rpc_ = std::make_unique<PeerRpc>(host());
@@ -158,7 +173,8 @@ void KvPlugin::make_components() {
     SplitDriver::start(router, control_, replica);
   };
   auto* split_guard = parts.add<SplitGuard>(host(), yaml_.peers);
-  initial_data_ = parts.add<InitialData>(host(), shared_.storage);
+  // It uses all partitions from loop 0, before any replica opens, so it needs the engine itself.
+  initial_data_ = parts.add<InitialData>(host(), needed<Storage>(host()));
   genesis_ = parts.add<Genesis>(
       host(), yaml_, [this](const GenesisRecord& record) { joined(record); }, split_guard,
       initial_data_);
@@ -370,6 +386,7 @@ Async<> KvPlugin::shut_down(Completion* done) {
   for (auto& router : shared_.routers) routers.push_back(stop_router(router.get()));
   co_await components_stopped;
   co_await when_all(std::move(routers));
+  if (hot_storage_) co_await hot_storage_->stop(home);
 
   // What the loops still hand each other arrives within two rounds: there, and back. After those
   // each router is destroyed on its own loop, where its timers belong.

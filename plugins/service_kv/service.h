@@ -32,6 +32,8 @@
 
 namespace grey::kv {
 
+class HotStorage;
+
 class KvPlugin final : public PluginBase, private PeerHandler, private MetricRefresher {
  public:
   explicit KvPlugin(Host* host);
@@ -60,6 +62,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   bool handle(uint32_t from, uint32_t loop, const BufferRef* payload, const PeerInfo* info);
   void refresh() noexcept override;  // metrics
 
+  void make_hot_storage();
   void make_instruments();
   void make_components();
   void make_access_components();
@@ -77,6 +80,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   RecordUpkeep upkeep_;
   AcceptedLoss loss_;
   PortBoard port_board_{this, host()};
+  Ref<HotStorage> hot_storage_;  // null if it is turned off
   RouterShared shared_;
   QuotaGate quota_gate_;
   HistoryLimit history_limit_;

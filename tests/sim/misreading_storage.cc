@@ -89,6 +89,14 @@ Object* MisreadingStorage::query(const char* interface_id) noexcept {
   return std::strcmp(interface_id, kInterfaceId) == 0 ? this : engine_->query(interface_id);
 }
 
+Status MisreadingStorage::try_write(const WriteBatch* batch) noexcept {
+  if (stalled_->contains(batch->partition)) return make_status(StatusCode::busy);
+  if (refuses_some_writes && ++writes_ % 7 == 0) {
+    return make_status(writes_ % 2 == 0 ? StatusCode::busy : StatusCode::would_block);
+  }
+  return engine_->try_write(batch);
+}
+
 Status MisreadingStorage::try_get(uint32_t partition, ByteView key, ValueSink* sink) noexcept {
   ++operations_.reads;
   const Status status = FaultyPartition{faults_, partition}.read(key);

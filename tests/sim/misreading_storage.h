@@ -46,8 +46,7 @@ class MisreadingStorage final : public testkit::Service<Storage> {
   Status open_partition(uint32_t partition, PartitionState* state) noexcept override {
     return engine_->open_partition(partition, state);
   }
-  Status try_write(const WriteBatch* batch) noexcept override {
-    if (stalled_->contains(batch->partition)) return make_status(StatusCode::busy);
+  Status try_write(const WriteBatch* batch) noexcept override;
     operations_.writes += batch->op_count;
     return engine_->try_write(batch);
   }
@@ -66,11 +65,14 @@ class MisreadingStorage final : public testkit::Service<Storage> {
   }
   void statistics(StorageStatistics* out) noexcept override { engine_->statistics(out); }
 
+  bool refuses_some_writes = false;
+
  private:
   Storage* engine_;
   ReadFaults* faults_;
   const std::set<uint32_t>* stalled_;  // partitions
   EngineOperations operations_;
+  uint64_t writes_ = 0;
 };
 
 }  // namespace grey::sim

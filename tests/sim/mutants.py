@@ -40,6 +40,16 @@ SERVICE_MUTANTS = {
     # A second bootstrap record is created while a slow disk is still writing the first.
     "mints_twice": ("cluster/genesis.cc", "!saving_) save(mint());", "BUG || OLD"),
     "forgets_sessions": ("shard/sessions.cc", "store(tag.client, &client);", "if (!BUG) OLD"),
+    "hot_scan_misses_writes": ("hot/hot_partition.cc", "is_affected ?", "!BUG && OLD"),
+    "hot_view_misses_writes": ("hot/hot_partition.cc", "if (write_back().ok())", "if (BUG || write_back().ok())"),
+    "hot_write_overtakes": ("hot/hot_partition.cc", "!holds && pending_", "!BUG && OLD"),
+    "hot_cache_misses_writes": ("hot/hot_partition.cc", "cache.update(", "if (!BUG) OLD"),
+    # Cached records outlive an import, a drop or a worker's write.
+    "hot_cache_outlives_data": ("hot/hot_partition.cc", "invalidate_cache();\n  return completion", "if (!BUG) OLD"),
+    "hot_loses_refused_writes": (
+        "hot/hot_partition.cc", "write_engine(pending_batch(operations));",
+        "OLD if (BUG) { discard_pending(); return ok_status(); }"),
+    "hot_omits_erases": ("hot/pending_writes.cc", "is_never_overwritten(operation.key)", "(BUG || OLD)"),
     # A leader acts on placement targets without a linearizable read.
     "trusts_old_targets": (
         "control/keepers.cc", "if (!terms.empty() && !is_confirming_)", "if (BUG) act(terms); else OLD"),

@@ -119,6 +119,7 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
   }
   misreading_storage_ = std::make_unique<MisreadingStorage>(
       storage_.get(), &engine_disk_->read_faults, &engine_disk_->stalled_partitions);
+  misreading_storage_->refuses_some_writes = options_.varies_plugins && options_.seed % 3 == 1;
   process_->interfaces[Storage::kInterfaceId] = misreading_storage_.get();
 
   if (!start_consensus() || !start_membership()) return false;

@@ -225,7 +225,7 @@ class Run {
     verdict = audit_transactions();
     if (verdict.empty()) verdict = settle();
     if (verdict.empty()) verdict = let_expire();
-    return verdict.empty() ? cluster_.compare_states() : verdict;
+    return verdict.empty() ? compare_engines() : verdict;
   }
 
   // Of the transaction clients, only the faults take part, unless the seed combines them.
@@ -256,8 +256,16 @@ class Run {
     if (verdict.empty()) verdict = await([this] { return watches_->wind_up(); });
     if (verdict.empty()) verdict = settle();
     if (verdict.empty()) verdict = let_expire(transacts ? kMostTtlMs : kMostChangeTtlMs);
-    if (verdict.empty()) verdict = cluster_.compare_states();
+    if (verdict.empty()) verdict = compare_engines();
     return verdict.empty() ? await_silence() : verdict;
+  }
+
+  // The last entry's writes may not have reached every engine yet.
+  std::string compare_engines() {
+    if (cluster_.compare_states().empty()) return "";
+    const uint64_t until_ns = cluster_.world().now_ns() + kSecondNs;
+    const std::string verdict = advance(until_ns, [] { return false; });
+    return verdict.empty() ? cluster_.compare_states() : verdict;
   }
 
   // An idle cluster stops writing.
@@ -378,7 +386,7 @@ class Run {
     if (verdict.empty() && txns_) verdict = audit_transactions();
     if (verdict.empty() && watches_) verdict = await([this] { return watches_->wind_up(); });
     if (verdict.empty() && options_.target == Target::kv) verdict = let_expire();
-    return verdict.empty() ? cluster_.compare_states() : verdict;
+    return verdict.empty() ? compare_engines() : verdict;
   }
 
   // Adds a spare machine or, if there is none, wipes a member. The logs may be truncated by now,

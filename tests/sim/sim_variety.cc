@@ -234,6 +234,9 @@ std::map<std::string, std::string> service_options(const SimOptions& options, ui
   if (const uint64_t bytes = largest_keyspace_history(options); bytes != 0) {
     service["keyspace_history"] = std::to_string(machine % 3 == 0 ? bytes / 2 : bytes) + "B";
   }
+  // Replicas with and without it must stay equal. The small sizes are exceeded often.
+  static constexpr const char* kHotRecords[] = {"0B", "4KiB", "48KiB", "4MiB", "4MiB"};
+  service["hot_records"] = kHotRecords[(seed + machine) % std::size(kHotRecords)];
   if (limits_leases(options)) service["max_leases"] = std::to_string(kSimMaxLeases);
   return service;
 }

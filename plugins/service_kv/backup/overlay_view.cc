@@ -12,41 +12,67 @@ namespace grey::kv {
 class OverlayView::Scan final : public ScanDone {
  public:
   Scan(OverlayView* view, Loop* loop, const ScanRequest& request, ScanDone* done)
-      : view_(Ref<OverlayView>::share(view)), loop_(loop), request_(request), done_(done) {}
+      : view_(Ref<OverlayView>::share(view)),
+        loop_(loop),
+        request_(request),
+        done_(done),
+        start_(string_of(request.start)),
+        end_(string_of(request.end)) {}
 
-  void read_from(std::string start) {
-    start_ = std::move(start);
+  void read() {
     request_.start = view_of(start_);
+    request_.end = view_of(end_);
     view_->base_->submit_scan(loop_, &request_, this);
   }
 
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
     if (status.ok()) {
-      const std::string end =
-          more ? string_of(items[count - 1].key) + '\0' : string_of(request_.end);
-      more = !merge({items, count}, end) || more;
-      if (merged_.empty() && more) return read_from(end);  // the whole page was deleted
+      const bool reverse = request_.reverse != 0;
+      std::string start = start_;  // of the range that the page covers
+      std::string end = end_;
+      if (more && reverse) start = string_of(items[count - 1].key);
+      if (more && !reverse) end = string_of(items[count - 1].key) + '\0';
+      more = !merge({items, count}, start, end) || more;
+      if (merged_.empty() && more) {  // the whole page was deleted
+        if (reverse) end_ = start;
+        if (!reverse) start_ = end;
+        return read();
+      }
     }
     const std::unique_ptr<Scan> self(this);
     done_->page(status, merged_.data(), static_cast<uint32_t>(merged_.size()), more);
   }
 
  private:
-  // False if the page filled up before `end`.
-  bool merge(std::span<const ScanItem> base, std::string_view end) {
-    auto next = view_->written_.lower_bound(start_);
-    const auto add_written_below = [&](std::string_view bound) {
-      for (; next != view_->written_.end() && (bound.empty() || next->first < bound); ++next) {
+  // False if the page filled up within the range.
+  bool merge(std::span<const ScanItem> base, std::string_view start, std::string_view end) {
+    const auto& written = view_->written_;
+    const auto first = written.lower_bound(start);
+    const auto last = end.empty() ? written.end() : written.lower_bound(std::max(start, end));
+    if (request_.reverse == 0) return merge_in_order(base, first, last, std::less<>());
+    return merge_in_order(base, std::make_reverse_iterator(last), std::make_reverse_iterator(first),
+                          std::greater<>());
+  }
+
+  template <typename Iterator, typename Order>
+  bool merge_in_order(std::span<const ScanItem> base, Iterator next, Iterator last, Order order) {
+    const auto add_written_before = [&](std::string_view bound) {
+      for (; next != last && (bound.empty() || order(next->first, bound)); ++next) {
         const auto& [key, value] = *next;
-        if (value && !add({view_of(key), view_of(*value)})) return false;
+        if (value && !add({view_of(key), requested_part(*value)})) return false;
       }
       return true;
     };
     for (const ScanItem& item : base) {
-      if (!add_written_below(text_of(item.key))) return false;
+      if (!add_written_before(text_of(item.key))) return false;
       if (!view_->hides(text_of(item.key)) && !add(item)) return false;
     }
-    return add_written_below(end);
+    return add_written_before("");
+  }
+
+  ByteView requested_part(std::string_view value) const {
+    if (request_.keys_only != 0) return {};
+    return view_of(request_.value_head == 0 ? value : value.substr(0, request_.value_head));
   }
 
   bool add(const ScanItem& item) {
@@ -62,6 +88,7 @@ class OverlayView::Scan final : public ScanDone {
   ScanRequest request_;
   ScanDone* done_;
   std::string start_;
+  std::string end_;
   std::vector<ScanItem> merged_;
   uint64_t bytes_ = 0;
 };
@@ -100,13 +127,8 @@ void OverlayView::position(uint64_t* applied_index, uint64_t* applied_term) noex
 }
 
 void OverlayView::submit_scan(Loop* loop, const ScanRequest* request, ScanDone* done) noexcept {
-  // It returns whole values, even if the request wants less.
-  if (request->reverse != 0) {
-    return post(
-        loop, [done] { done->page(make_status(StatusCode::invalid_argument), nullptr, 0, false); });
-  }
   // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
-  (new Scan(this, loop, *request, done))->read_from(string_of(request->start));
+  (new Scan(this, loop, *request, done))->read();
 }
 
 }  // namespace grey::kv

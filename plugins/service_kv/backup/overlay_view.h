@@ -23,7 +23,6 @@ class OverlayView final : public Implements<StorageView> {
   void write(const WriteBatch& batch);
 
   void position(uint64_t* applied_index, uint64_t* applied_term) noexcept override;
-  // Scans forward and returns whole values; other requests fail with `invalid_argument`.
   void submit_scan(Loop* loop, const ScanRequest* request, ScanDone* done) noexcept override;
 
  private:

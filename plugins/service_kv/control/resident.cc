@@ -298,9 +298,11 @@ Async<uint64_t> Resident::make_room(ShardReplica* replica) {
   co_return kLookAtOnce;
 }
 
+// For the control state, so it does not wait for the shards' pending writes (hot/hot_storage.h).
 Async<Status> Resident::flush_engine() {
+  auto* engine = static_cast<Storage*>(shared_->host->interface_of(Storage::kInterfaceId));
   Awaited<Status> flushed;
-  shared_->storage->submit_flush(scope_->loop(), completion(flushed.callback()));
+  engine->submit_flush(scope_->loop(), completion(flushed.callback()));
   co_return co_await flushed;
 }
 

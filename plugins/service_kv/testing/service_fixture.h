@@ -82,6 +82,7 @@ struct Server {
              static_cast<uint8_t>(place)) {
     node.peers = std::move(peers);
     node.settings["storage.shards"] = "8";
+    node.settings["hot_records"] = "0";  // tests count and fail the engine's calls
   }
   void boot(uint32_t loops) {
     ErrorText error = empty_error_text();
