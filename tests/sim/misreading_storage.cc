@@ -94,6 +94,7 @@ Status MisreadingStorage::try_write(const WriteBatch* batch) noexcept {
   if (refuses_some_writes && ++writes_ % 7 == 0) {
     return make_status(writes_ % 2 == 0 ? StatusCode::busy : StatusCode::would_block);
   }
+  operations_.writes += batch->op_count;
   return engine_->try_write(batch);
 }
 

@@ -47,9 +47,6 @@ class MisreadingStorage final : public testkit::Service<Storage> {
     return engine_->open_partition(partition, state);
   }
   Status try_write(const WriteBatch* batch) noexcept override;
-    operations_.writes += batch->op_count;
-    return engine_->try_write(batch);
-  }
   void submit_write(Loop* loop, const WriteBatch* batch, Completion* done) noexcept override {
     operations_.writes += batch->op_count;
     engine_->submit_write(loop, batch, done);
