@@ -227,6 +227,7 @@ struct grey_storage_import;
 struct grey_storage_limits;
 struct grey_storage_statistics;
 struct grey_storage;
+struct grey_storage_backlog;
 struct grey_storage_integrity;
 struct grey_storage_key_counts;
 struct grey_storage_sizes;
@@ -3076,6 +3077,17 @@ struct grey_storage_functions {
 };
 struct grey_storage {
   const struct grey_storage_functions *functions;
+};
+
+#define GREY_STORAGE_BACKLOG_ID "grey.storage_backlog/1"
+struct grey_storage_backlog_functions {
+  struct grey_object *(*query)(struct grey_storage_backlog *self, const char *interface_id);
+  void (*retain)(struct grey_storage_backlog *self);
+  void (*release)(struct grey_storage_backlog *self);
+  uint32_t (*is_behind)(struct grey_storage_backlog *self);
+};
+struct grey_storage_backlog {
+  const struct grey_storage_backlog_functions *functions;
 };
 
 #define GREY_STORAGE_INTEGRITY_ID "grey.storage.integrity/1"
