@@ -205,6 +205,7 @@ foreach(mutant scan_misses_writes view_misses_writes write_overtakes cache_misse
     cache_outlives_data loses_refused_writes omits_erases)
   grey_add_combined_mutant_test(hot_${mutant} "differ" --expect "missed" --expect "not serializable")
 endforeach()
+grey_add_combined_mutant_test(hot_pending_counts_as_durable "not live")
 grey_add_combined_mutant_test(ttl_starts_at_prepare "started before its write")
 foreach(mutant expired_key_hides_folder folders_pass_unread_shard folders_repeat)
   grey_add_combined_mutant_test(${mutant} "a listing of folders")

@@ -49,6 +49,12 @@ SERVICE_MUTANTS = {
     "hot_loses_refused_writes": (
         "hot/hot_partition.cc", "write_engine(pending_batch(operations));",
         "OLD if (BUG) { discard_pending(); return ok_status(); }"),
+    # The log is truncated above writes that are still pending.
+    "hot_pending_counts_as_durable": (
+        "hot/hot_storage.cc", "return engine_->durable_index(partition);",
+        "PartitionState own{}; own.struct_size = sizeof(own); PartitionState stored = own; "
+        "if (BUG && open_partition(partition, &own).ok() && engine_->open_partition(partition, &stored).ok() && "
+        "own.applied_index > stored.applied_index) return own.applied_index; OLD"),
     "hot_omits_erases": ("hot/pending_writes.cc", "is_never_overwritten(operation.key)", "(BUG || OLD)"),
     # A leader acts on placement targets without a linearizable read.
     "trusts_old_targets": (

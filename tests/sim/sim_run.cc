@@ -262,7 +262,8 @@ class Run {
 
   // The last entry's writes may not have reached every engine yet.
   std::string compare_engines() {
-    if (cluster_.compare_states().empty()) return "";
+    std::string first = cluster_.compare_states();
+    if (!first.starts_with("replicas differ")) return first;
     const uint64_t until_ns = cluster_.world().now_ns() + kSecondNs;
     const std::string verdict = advance(until_ns, [] { return false; });
     return verdict.empty() ? cluster_.compare_states() : verdict;

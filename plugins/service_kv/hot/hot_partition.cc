@@ -60,6 +60,7 @@ class HotPartition::Import final : public Implements<StorageImport> {
 
  private:
   HotPartition* const partition_;
+  const std::shared_ptr<bool> token_ = partition_->import_token_;
   const Ref<StorageImport> import_;
 };
 
@@ -157,7 +158,8 @@ WriteBatch HotPartition::pending_batch(const std::vector<WriteOp>& operations) c
 
 Status HotPartition::write_back() {
   if (!pending_) return content_status_;
-  if (changes_in_flight_ == 0) {
+  const bool awaits_import = is_write_fault(write_back_status_) && import_token_.use_count() > 1;
+  if (changes_in_flight_ == 0 && !awaits_import) {
     std::vector<WriteOp> operations = pending_->operations({}, {});
     std::erase_if(operations, [this](const WriteOp& write) {
       HotValue stored;
@@ -254,10 +256,11 @@ Status HotPartition::open_overlay(ByteView start, ByteView end, StorageView** ou
 
 Status HotPartition::begin_import(uint64_t index, uint64_t term, ByteView label,
                                   StorageImport** out) {
-  // A later write at or above the import's position would cancel it. But a faulty partition may
-  // take no write until it is replaced.
-  const Status written = write_back();
-  if (pending_ && pending_index_ >= index && !is_write_fault(written)) return kPartitionBusy;
+  // A later write at or above the import's position would erase what it has added. A faulty
+  // partition may take no write until it is replaced, so its write-backs pause instead.
+  if (!is_write_fault(write_back_status_)) (void)write_back();
+  const bool will_pause = is_write_fault(write_back_status_) && changes_in_flight_ == 0;
+  if (pending_ && pending_index_ >= index && !will_pause) return kPartitionBusy;
   const Status status = shared_->engine->begin_import(number_, index, term, label, out);
   if (status.ok()) *out = make_ref<Import>(this, *out).detach();
   return status;
@@ -271,7 +274,7 @@ void HotPartition::commit(StorageImport* import, Completion* done) {
     is_committing_ = false;
     if (status.code != StatusCode::busy) {
       // After a failure, the engine may have either generation, and only one fits these writes.
-      if (pending_) content_status_ = make_status(StatusCode::io_error, "an import has failed");
+      if (pending_) content_status_ = make_status(StatusCode::failed, "an import has failed");
       if (status.ok()) content_status_ = status;
       discard_pending();
     }

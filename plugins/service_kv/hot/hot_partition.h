@@ -77,6 +77,8 @@ class HotPartition {
   uint64_t data_tag_ = 0;
   uint32_t changes_in_flight_ = 0;  // submitted writes, commits and drops; nothing is cached then
   bool is_committing_ = false;
+  // Each open import has a copy.
+  const std::shared_ptr<bool> import_token_ = std::make_shared<bool>();
   Status write_back_status_ = ok_status();  // of the last attempt
   Status unreported_fault_ = ok_status();
   // Not ok: the content is unknown, so reads and writes fail until an import, a drop or a restart.

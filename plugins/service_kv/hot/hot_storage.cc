@@ -71,7 +71,8 @@ class HotStorage::LoopPartitions {
     is_scheduled_ = false;
   }
 
-  // Tries every partition, a busy one until the deadline, and returns the last error.
+  // Tries every partition, a busy one until the deadline, and returns the last refusal. A fault
+  // goes only to its replica, so that it does not fail the flushes of healthy shards.
   Async<Status> write_back(uint64_t pause_ns, uint64_t deadline_ns) {
     Status result = ok_status();
     size_t records = 0;
@@ -89,7 +90,7 @@ class HotStorage::LoopPartitions {
         if (!retries) break;
         status = partition.write_back();
       }
-      if (!status.ok()) result = status;
+      if (status.code == StatusCode::busy || status.code == StatusCode::no_space) result = status;
       if (const Status fault = partition.take_fault(); !fault.ok()) (*failed_)(entry.first, fault);
     }
     co_return result;

@@ -18,6 +18,7 @@ class HotPartition;
 // Has the contract of Storage, except that a shard's partition is also read only on its own loop,
 // which saves all locks. Another loop may drop it only before its first use. The control group
 // bypasses it. Statistics and the optional interfaces are the engine's, and omit pending writes.
+// A flush skips the pending writes of a faulty partition, whose durable index stays behind.
 class HotStorage final : public Implements<Storage> {
  public:
   using LoopOf = std::function<uint32_t(uint32_t partition)>;

@@ -131,7 +131,7 @@ TEST_F(HotStorageTest, KeepsRefusedWritesAndReportsTheError) {
     world.run_for(1'000);
     EXPECT_EQ(faults.size(), code == StatusCode::io_error ? 1U : 0U);
     EXPECT_EQ(put("key", "refused"), code);
-    EXPECT_EQ(flush(), code);
+    EXPECT_EQ(flush(), code == StatusCode::io_error ? StatusCode::ok : code);
     EXPECT_EQ(scan(hot.get(), everything(kPartition)).at(0).second, status_name(code));
     engine.write_faults.clear();
     world.run_for(1'000);
@@ -155,6 +155,20 @@ TEST_F(HotStorageTest, AnImportReplacesPendingAndCachedRecords) {
   EXPECT_EQ(get(hot.get(), "pending"), "not_found");
   EXPECT_EQ(get(hot.get(), "cached"), "new");
   EXPECT_EQ(position(hot.get()), 50U);
+}
+
+TEST_F(HotStorageTest, NoWriteBackOvertakesAnImport) {
+  put("key", "pending");
+  engine.write_faults = {StatusCode::io_error};
+  StorageImport* import = nullptr;
+  ASSERT_TRUE(hot->begin_import(kPartition, index, 1, {}, &import).ok());
+  world.run_for(1'000);
+  flush();
+  EXPECT_EQ(scan(hot.get(), everything(kPartition)).size(), 1U);
+  EXPECT_LT(position(&engine), index);
+  import->release();
+  world.run_for(1'000);
+  EXPECT_EQ(position(&engine), index);
 }
 
 TEST_F(HotStorageTest, ADropLeavesNothing) {
