@@ -21,12 +21,23 @@ bool fits_small_share(const Operation& write) {
   return write.payload.size() <= kSmallBytes;
 }
 
+// Keys in other shards stay locked while the later steps of a transaction wait.
+bool may_finish_txn(const Operation& write, int64_t credit) {
+  TxnPart part;
+  if (!decode_program(write.payload.view(), &part) || part.role == PartRole::hold) return false;
+  // The steps of a batch whose hold was admitted.
+  if (part.program.then.empty() && part.program.otherwise.empty()) return true;
+  return !part.participants.empty() && credit > -SplitThrottle::kMaxDebt / 2;
+}
+
 }  // namespace
 
 SplitAdmission SplitThrottle::admit(const Operation& write, uint64_t now_ns) const {
   if (now_ns >= until_ns_ || available() > 0 || !needs_split_credit(write))
     return SplitAdmission::proceed;
   GREY_MARK("split: a write outruns the copy");
+  const bool is_txn = write.kind == OperationKind::txn || write.kind == OperationKind::txn_step;
+  if (is_txn && may_finish_txn(write, available())) return SplitAdmission::proceed;
   const uint64_t started_ns = write.timeline.started_ns();
   const uint64_t timeout_ns = std::max(write.deadline_ns, started_ns) - started_ns;
   // They have a higher limit, so that large writes cannot shut them out.

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "shard/txn.h"
+
 namespace grey::kv {
 namespace {
 
@@ -73,6 +75,13 @@ TEST_F(SplitThrottleTest, WritesBorrowBeforeTheyFailAndKeepAlivesNeverWait) {
   EXPECT_EQ(write(kValue, 75), SplitAdmission::refuse);
   EXPECT_EQ(write(kValue, 0, OperationKind::lease), SplitAdmission::proceed);
   EXPECT_EQ(write(kValue, 0, OperationKind::keyspace_lease), SplitAdmission::proceed);
+}
+
+TEST_F(SplitThrottleTest, ABatchThatHoldsLocksReservesItsRevisionsAtOnce) {
+  Operation reservation(OperationKind::txn);
+  reservation.payload = encode_txn({});
+  reservation.deadline_ns = 100;
+  EXPECT_EQ(throttle.admit(reservation, 0), SplitAdmission::proceed);
 }
 
 TEST_F(SplitThrottleTest, AStalledCopySlowsNobodyAndLeavesNoDebt) {

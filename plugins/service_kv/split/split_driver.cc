@@ -192,9 +192,7 @@ Async<SplitDriver::Pause> SplitDriver::drive_plan(SplitPlanId plan, const Split&
   if (split.epoch != topology.control->cluster.epoch)
     return abandon(plan, "a recovery interrupted it", false);
   if (parent.phase == HandoverPhase::none) return measure(plan);
-  // The throttle keeps the children close during a drain.
-  const bool is_draining = loader && loader->is_replaying() && now_ns() < replica_->drains_until_ns;
-  if (is_draining || (loader && loader->is_current())) return drain_and_seal(plan, parent.attempt);
+  if (loader && loader->is_current()) return drain_and_seal(plan, parent.attempt);
   return load(plan, parent.attempt);
 }
 
@@ -366,8 +364,13 @@ Async<SplitDriver::Pause> SplitDriver::drain_and_seal(SplitPlanId plan, uint64_t
     progress_.next_drain_ns = now_ns() + kDrainNs;
   }
   if (now_ns() >= progress_.next_drain_ns) {
+    // Nothing earns credit meanwhile, and writers must not wait for the control group.
+    replica_->split_throttle().renew(now_ns(), now_ns() + drain_ns / 2);
     const std::optional<Pause> outdated = co_await confirm_control_state();
-    if (outdated) co_return *outdated;
+    if (outdated) {
+      co_await load(plan, attempt);
+      co_return *outdated;
+    }
     replica_->drains_until_ns = now_ns() + drain_ns;
     progress_.next_drain_ns = replica_->drains_until_ns + kDrainPauseNs;
   } else if (now_ns() < replica_->drains_until_ns && !replica_->machine()->txns().has_open_txns()) {
