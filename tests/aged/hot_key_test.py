@@ -11,7 +11,9 @@ from hot_key_load import HotKeyLoad, combined_transactions  # noqa: E402
 
 class HotKeys(ClusterTest):
     def test_shared_commits(self):
-        nodes = self.make_cluster().start().nodes
+        cluster = self.make_cluster().start()
+        cluster.wait_healthy()
+        nodes = cluster.nodes
         hot, other = (f"hot/{{{tag}}}" for tag in shard_tags()[:2])
 
         def transact(value):

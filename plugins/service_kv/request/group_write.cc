@@ -54,6 +54,10 @@ WaitReason GroupRoute::write_here(Operation* operation) {
     return WaitReason::none;
   }
   if (is_member_request(operation->payload.view())) {
+    if (replica_.engine_is_full() || host_->loop()->now_ns() < replica_.drains_until_ns) {
+      complete(operation, KvCode::read_only);  // this shard could not decide the batch
+      return WaitReason::none;
+    }
     operation->state = OperationState::proposed;
     operation->timeline.enter(Phase::locks, host_->loop()->now_ns());
     host_->txn_shared()->combiners[host_->loop()->index()](operation);

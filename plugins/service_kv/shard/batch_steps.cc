@@ -20,6 +20,7 @@ Buffer encode_held_state(const HeldState& state) {
   WireWriter writer(&bytes);
   writer.number(state.revision);
   writer.number(state.time);
+  writer.number(state.lag_ms);
   writer.number(static_cast<uint32_t>(state.keys.size()));
   for (const StoredKey& key : state.keys) {
     writer.number(static_cast<uint8_t>(key.exists));
@@ -83,6 +84,7 @@ bool decode_held_state(ByteView bytes, HeldState* out) {
   WireReader reader(bytes);
   out->revision = reader.number<uint64_t>();
   out->time = reader.number<uint64_t>();
+  out->lag_ms = reader.number<uint64_t>();
   for (auto count = reader.number<uint32_t>(); count != 0 && reader.ok(); --count) {
     StoredKey& key = out->keys.emplace_back();
     key.exists = reader.number<uint8_t>() != 0;
@@ -101,7 +103,8 @@ Status apply_hold(const ApplyContext& context, const TxnPart& part) {
   Lock lock;
   lock.keys = claims_of(part.program);
   lock.time = context.clock->now();
-  HeldState state{context.revision(), lock.time, {}, {}};
+  const ShardTime estimate = UINT64_MAX - context.clock->time_left_ms(UINT64_MAX);
+  HeldState state{context.revision(), lock.time, estimate - std::min(estimate, lock.time), {}, {}};
   bool awaits_sweep = false;
   const Status status = read_held_state(context, part, lock, &state, &awaits_sweep);
   if (!status.ok()) return status;

@@ -18,6 +18,7 @@ inline constexpr uint64_t kMaxHeldValueBytes = 8 << 10;
 struct HeldState {
   uint64_t revision = 0;
   ShardTime time = 0;
+  uint64_t lag_ms = 0;          // since an entry last advanced `time`
   std::vector<StoredKey> keys;  // in key order; `head` is the whole value, or empty
   std::vector<bool> fresh;      // for each session of the hold
 };

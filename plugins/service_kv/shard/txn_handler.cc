@@ -130,7 +130,12 @@ Status decide(const ApplyContext& context, const TxnPart& part) {
   write_all(context, effect.writes);
   if (!part.participants.empty()) {
     context.history->end_change_set({part.shards, part.id});
-    context.txns->add_decision(part.id, decision_for(part, std::move(reply), context.clock->now()));
+    Decision decision = decision_for(part, std::move(reply), context.clock->now());
+    const Lock* own = context.txns->table().open_lock(part.id);
+    if (own && own->is_batch) {
+      decision.first_key = own->keys.front().key.substr(0, kReportedKeyBytes);
+    }
+    context.txns->add_decision(part.id, std::move(decision));
   }
   return status;
 }

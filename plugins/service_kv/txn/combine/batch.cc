@@ -45,6 +45,7 @@ bool BatchShard::take_state(ByteView reply) {
     return false;
   }
   time = held.time;
+  lag_ms = held.lag_ms;
   revisions = {held.revision};
   staged.is_batch = true;
   for (auto& [name, key] : keys) {
@@ -127,6 +128,9 @@ void TxnBatch::evaluate_member(BatchMember* member) {
     const BatchShard& shard = shards_.at(parts[i].group);
     const uint64_t revision = parts[i].program.only_reads() ? 0 : shard.revisions.back();
     effects[i] = evaluations[i].run_at(branch, revision, shard.time);
+    for (TxnOutcome& outcome : effects[i].outcomes) {
+      if (outcome.expires != 0) outcome.ttl_ms -= std::min(shard.lag_ms, outcome.ttl_ms - 1);
+    }
     const auto& positions = parts[i].positions.at(index_of(branch));
     for (size_t at = 0; at < positions.size(); ++at)
       outcomes[positions[at]] = effects[i].outcomes[at];

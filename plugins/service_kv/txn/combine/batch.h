@@ -41,6 +41,7 @@ struct BatchShard {
 
   bool is_held = false;  // and has a revision for each writer
   ShardTime time = 0;
+  uint64_t lag_ms = 0;              // see HeldState
   std::vector<uint64_t> revisions;  // unused ones, the highest first
   Lock staged;
 };

@@ -10,7 +10,8 @@ namespace grey::kv {
 namespace {
 
 // These two limit how long one shard, or one locked key, delays the members that do not need it.
-constexpr uint64_t kBatchHoldNs = 1'000'000'000;
+// The first is below the time after which the other shards drop a contended lock.
+constexpr uint64_t kBatchHoldNs = 600'000'000;
 constexpr uint64_t kMemberConflictNs = 500'000'000;
 
 class BatchCommit {
@@ -23,6 +24,9 @@ class BatchCommit {
   using Fate = BatchMember::Fate;
 
   Async<ShardReply> send(uint32_t group, const TxnPart& part, uint64_t deadline_ns);
+  uint64_t hold_deadline_ns() const {
+    return std::min(commit_by_ns_, calls_->now_ns() + kBatchHoldNs);
+  }
   Async<> hold(uint32_t group, BatchShard* shard);
   Async<std::vector<uint64_t>> reserve_revisions(uint32_t group, size_t count,
                                                  uint64_t deadline_ns);
@@ -40,7 +44,7 @@ class BatchCommit {
   std::vector<Participant> participants_;  // the shards that are held
 };
 
-// The home is the shard that this node was asked as the leader of, which saves the commit a hop.
+// If possible, the home is the shard that this node was asked as the leader of, which saves a hop.
 BatchCommit::BatchCommit(Router* router, const BatchMembers* members)
     : router_(router), members_(*members) {
   const Topology& topology = *router->current_topology();
@@ -49,6 +53,7 @@ BatchCommit::BatchCommit(Router* router, const BatchMembers* members)
   common_.age = UINT64_MAX;
   common_.epoch = topology.control->cluster.epoch;
   common_.home = members_.front()->operation->group;
+  if (!batch_.shards().contains(common_.home)) common_.home = batch_.shards().begin()->first;
   common_.shards = static_cast<uint32_t>(batch_.shards().size());
   common_.result_bytes = kBatchValueBytes / common_.shards;
   common_.holds_locks = true;
@@ -102,7 +107,7 @@ Async<ShardReply> BatchCommit::send(uint32_t group, const TxnPart& part, uint64_
 }
 
 Async<> BatchCommit::hold(uint32_t group, BatchShard* shard) {
-  const uint64_t deadline_ns = std::min(commit_by_ns_, calls_->now_ns() + kBatchHoldNs);
+  const uint64_t deadline_ns = hold_deadline_ns();
   const std::vector<uint8_t> sessions = shard->sessions();
   TxnPart part = common_;
   part.role = PartRole::hold;
@@ -110,7 +115,10 @@ Async<> BatchCommit::hold(uint32_t group, BatchShard* shard) {
   part.body = {sessions.data(), sessions.size()};
   Async<ShardReply> holding = send(group, part, deadline_ns);
   const size_t wanted = std::max<size_t>(shard->writers, 1);
-  std::vector<uint64_t> reserved = co_await reserve_revisions(group, wanted - 1, deadline_ns);
+  // Repeated attempts that are refused would fill the logs with reservations.
+  const bool reserves = members_.front()->refusals == 0;
+  const size_t early = reserves ? wanted - 1 : 0;
+  std::vector<uint64_t> reserved = co_await reserve_revisions(group, early, deadline_ns);
   const ShardReply held = co_await holding;
 
   std::vector<uint64_t>& revisions = shard->revisions;
@@ -121,7 +129,7 @@ Async<> BatchCommit::hold(uint32_t group, BatchShard* shard) {
     }
     if (revisions.size() < wanted) {
       GREY_MARK("txn: a batch reserves revisions again");
-      reserved = co_await reserve_revisions(group, wanted - revisions.size(), commit_by_ns_);
+      reserved = co_await reserve_revisions(group, wanted - revisions.size(), hold_deadline_ns());
       revisions.insert(revisions.end(), reserved.begin(), reserved.end());
     }
   }
@@ -155,6 +163,7 @@ void BatchCommit::leave_out(uint32_t group, KvCode why) {
   for (const auto& member : members_) {
     if (std::ranges::count(member->plan.parts(), group, &TxnPlan::Part::group) == 0) continue;
     member->start_by_ns = std::min(member->start_by_ns, calls_->now_ns() + kMemberConflictNs);
+    ++member->refusals;
     if (why != kKeyLocked) member->fate = Fate::not_now;
   }
 }

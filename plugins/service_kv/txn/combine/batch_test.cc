@@ -127,6 +127,14 @@ TEST_F(TxnBatchTest, AKeptTtlStartsAtTheResolveAndHasOneTimer) {
   EXPECT_EQ(value_of("n"), "(none)");
 }
 
+TEST_F(TxnBatchTest, AGetCountsTheTimeSinceTheLastClockEntry) {
+  write("k", "v", 60'000);
+  world.now_ns += 7'000'000'000;
+  join(request({get_of("k"), put_of("n", "1")}));
+  stage();
+  EXPECT_EQ(parsed(members[0]->reply).outcomes[0].at(0).ttl_ms, 53'000U);
+}
+
 TEST_F(TxnBatchTest, AMemberWithALargeValueIsLeftOut) {
   write("large", std::string(kMaxHeldValueBytes + 1, 'x'));
   join(request({increment("n"), get_of("large")}));

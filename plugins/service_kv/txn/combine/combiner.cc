@@ -17,7 +17,8 @@ constexpr uint64_t kMaxCombinerBytes = 4 << 20;
 constexpr size_t kMaxRunningBatches = 16;
 constexpr size_t kMaxClaimsPerBatch = 512;
 constexpr uint64_t kCombinerTickNs = 50'000'000;
-constexpr uint64_t kBatchBackoffNs = 4'000'000;
+constexpr uint64_t kBatchBackoffNs = 2'000'000;
+constexpr uint32_t kBatchBackoffDoublings = 6;
 
 size_t hash_of_claim(const KeyClaim& claim) {
   return std::hash<std::string_view>{}(claim.key);
@@ -143,7 +144,8 @@ Async<> Combiner::run(BatchMembers members) {
   const auto waits = [](const auto& member) { return member->fate == Fate::waits; };
   if (std::ranges::all_of(members, waits)) {
     router_->txn_shared()->conflicts->add(1);
-    co_await calls_->sleep(router_->host()->random()->next() % kBatchBackoffNs);
+    const uint32_t doublings = std::min(members.front()->refusals, kBatchBackoffDoublings);
+    co_await calls_->sleep(router_->host()->random()->next() % (kBatchBackoffNs << doublings));
   }
   running_.remove(members);
   --batches_;

@@ -49,6 +49,7 @@ struct BatchMember : Claimant {
   uint64_t start_by_ns = 0;   // leaves its node the time for an attempt
   uint64_t commit_by_ns = 0;  // leaves the time for a verdict
   bool has_waited = false;    // for another batch
+  uint32_t refusals = 0;      // batches that could not lock one of its shards
   Fate fate = Fate::waits;
   Buffer reply;  // a TxnReply with the results of all shards, once it is evaluated
 };
