@@ -18,9 +18,16 @@ RocksStorage::RocksStorage(Host* host)
   expose(StorageIntegrity::kInterfaceId, &integrity_);
   expose(StorageSpace::kInterfaceId, &space_);
   expose(StorageThrottle::kInterfaceId, &throttle_);
-  expose(StorageBacklog::kInterfaceId, &backlog_);
   expose(Maintenance::kInterfaceId, &upkeep_);
   expose(Salvage::kInterfaceId, upkeep_.salvage());
+}
+
+// expose() has no room for another interface.
+Object* RocksStorage::query(const char* interface_id) noexcept {
+  if (std::string_view(interface_id) != StorageBacklog::kInterfaceId)
+    return PluginBase::query(interface_id);
+  retain();
+  return &backlog_;
 }
 
 Status RocksStorage::start(ErrorText* error) noexcept {

@@ -23,6 +23,7 @@ class RocksStorage final : public PluginBase {
  public:
   explicit RocksStorage(Host* host);
 
+  Object* query(const char* interface_id) noexcept override;
   Status start(ErrorText* error) noexcept override;
   void drain(Completion* done) noexcept override {
     engine_.quarantine().cancel_verification();
