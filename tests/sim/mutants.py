@@ -75,7 +75,7 @@ SERVICE_MUTANTS = {
     "shared_locks_let_writes_pass": (
         "shard/txn_handler.cc", "lock.keys = claims_of(part.program);",
         'OLD for (KeyClaim& claim : lock.keys) if (BUG && !claim.exclusive) claim.key = "other";'),
-    "read_old_at_once": ("request/local_reader.cc", "blocking.empty() ||", "BUG || OLD"),
+    "read_old_at_once": ("request/local_reader.cc", "blocking.empty()", "BUG || OLD"),
     "read_without_second_look": (
         "request/local_reader.cc", "routing_->confirm_again(operation);",
         "if (BUG && code == KvCode::ok) return read(operation); OLD"),

@@ -16,6 +16,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint32_t kItemsWhereNoneWas = 1000;  // page size after a page of expired keys
+constexpr uint64_t kFolderReplyNs = 50'000'000;  // before the deadline, a scan returns what it has
 constexpr uint64_t kOptionalSettleNs = 200'000'000;
 
 class OperationValue final : public ValueSink {
@@ -65,6 +66,11 @@ void for_each_lock(const Operation& operation, const TxnTable& table, Visit visi
   if (operation.kind == OperationKind::get) {
     of_key(text_of(operation.key));
   } else if (operation.kind == OperationKind::scan && decode_scan_arguments(payload, &scan)) {
+    if (const auto& folders = expect_alternative<ScanProgress>(operation.read().of_kind).folders) {
+      const ScanRequest rest = folders->next_read(operation.group);
+      scan.start = rest.start;
+      scan.end = rest.end;
+    }
     table.keys.for_each_in(text_of(scan.start).substr(1), text_of(scan.end).substr(1), visit);
   } else if (operation.kind == OperationKind::txn_read && decode_txn_read(payload, &txn)) {
     for (const KeyClaim& claim : claims_of(txn.program)) of_key(claim.key);
@@ -191,17 +197,16 @@ uint64_t LocalReader::time_left_ms(const Operation& operation, ByteView key,
 // Also notes how the locks affect expiry and the age of a stale read.
 bool LocalReader::waits_for_locks(Operation* operation, const TxnTable& table) {
   LocksByHome blocking;
+  const bool may_wait =
+      !operation->read().locks_settled && operation->consistency != KvConsistency::stale;
   for_each_lock(*operation, table, [&](const KeyClaim& claim, const Lock& lock) {
     if (lock.time < operation->read().read_at)
       operation->read().suspended.emplace_back(claim.key, lock.time);
     if (!claim.exclusive) return;
     operation->current_at_ns = std::min(operation->current_at_ns, lock.current_at_ns);
-    blocking[lock.home].insert(lock.id);
+    if (may_wait) blocking[lock.home].insert(lock.id);
   });
-  if (blocking.empty() || operation->read().locks_settled ||
-      operation->consistency == KvConsistency::stale) {
-    return false;
-  }
+  if (blocking.empty()) return false;
   operation->timeline.enter(Phase::locks, host_->loop()->now_ns());
   // This only spares a new watch the events of earlier transactions, so it may be skipped.
   const bool optional = operation->kind == OperationKind::watch_start;
@@ -419,7 +424,9 @@ void LocalReader::folders_read(Operation* operation, Status status, std::span<co
     for (const ScanItem& item : items) bytes += item.key.size + item.value.size;
     host_->fetches()->spend(bytes);
     scan->current_at_ns = std::min(scan->current_at_ns, operation->current_at_ns);
-    if (!scan->is_complete(host_->loop()->now_ns())) return read_on(operation);
+    const uint64_t now_ns = host_->loop()->now_ns();
+    const bool is_late = now_ns + kFolderReplyNs >= operation->deadline_ns;
+    if (!scan->is_complete(is_late ? UINT64_MAX : now_ns)) return read_on(operation);
     operation->current_at_ns = scan->current_at_ns;
     operation->value = scan->page();
   }
