@@ -2,15 +2,12 @@
 
 #ifdef GREY_MIMALLOC
 #include <mimalloc.h>
-#include <pthread.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include <atomic>
 #include <memory>
 #include <new>
-
-#include "block_cache.h"
 
 namespace greyd {
 namespace {
@@ -21,24 +18,6 @@ constexpr size_t kHugePageBytes = 2 << 20;
 constexpr int kKeepPagesMs = 1000;
 
 std::atomic<bool> purges_large_blocks{false};
-
-// mimalloc reuses a freed block only after all other free blocks of its page, so even a temporary
-// string would usually miss the CPU's cache.
-constinit thread_local BlockCache recent_blocks;
-constinit thread_local bool drains_at_exit = false;
-
-void drain_at_exit(void* /*cache*/) {
-  recent_blocks.drain(mi_free);
-  drains_at_exit = false;
-}
-
-// Unlike a thread_local's destructor, a key's runs again if later destructors refill the cache.
-bool arrange_drain_at_exit() {
-  static pthread_key_t key;
-  static const bool has_key = ::pthread_key_create(&key, drain_at_exit) == 0;
-  drains_at_exit = has_key && ::pthread_setspecific(key, &recent_blocks) == 0;
-  return drains_at_exit;
-}
 
 // A freed block stays in the heap of the thread that allocated it, and resident, until that thread
 // allocates again. Each worker and engine thread would keep the memory of its largest burst.
@@ -53,7 +32,6 @@ void purge_if_large(void* block) {
 
 // Purged pages must be faulted in again, which is about ten times cheaper with huge pages.
 void* allocate_block(size_t bytes) {
-  if (void* recent = recent_blocks.take(bytes)) return recent;
   if (bytes < kHugePageBytes || !purges_large_blocks.load(std::memory_order_relaxed)) {
     return mi_new(bytes);
   }
@@ -62,13 +40,8 @@ void* allocate_block(size_t bytes) {
   return block;
 }
 
-// A node with little memory caches no blocks, because each could keep a page resident.
 void free_block(void* block) {
-  if (purges_large_blocks.load(std::memory_order_relaxed)) {
-    purge_if_large(block);
-  } else if (drains_at_exit || arrange_drain_at_exit()) {
-    if (recent_blocks.keep(block, mi_usable_size(block))) return;
-  }
+  if (purges_large_blocks.load(std::memory_order_relaxed)) purge_if_large(block);
   mi_free(block);
 }
 
@@ -87,7 +60,6 @@ void configure_allocator(int64_t memory_bytes) {
 }
 
 void give_back_memory() {
-  recent_blocks.drain(mi_free);
   mi_collect(true);
 }
 

@@ -35,7 +35,6 @@ target_include_directories(greyd_daemon PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 
 grey_add_test(daemon_test
   SOURCES
-    ../block_cache_test.cc
     config_values_test.cc
     data_dir_test.cc
     data_engines_test.cc
