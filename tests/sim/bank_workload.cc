@@ -36,13 +36,13 @@ std::string BankWorkload::key_of(size_t account) const {
 void BankWorkload::step() {
   const uint64_t dice = random_.below(100);
   // A burst makes transfers share commits.
-  for (int more = dice < 6 ? 12 : 0; more > 0; --more) transfer();
+  for (int more = dice < 4 ? 12 : 0; more > 0; --more) transfer(12);
   if (dice < 60) return transfer();
   if (dice < 64) return check_backup();
   read_balances([](const Balances&) {});
 }
 
-void BankWorkload::transfer() {
+void BankWorkload::transfer(int successors) {
   const size_t from = random_.below(kAccounts);
   const size_t to = (from + random_.between(1, kAccounts - 1)) % kAccounts;
   const auto amount = static_cast<int64_t>(random_.between(1, kCreditLimit));
@@ -57,7 +57,8 @@ void BankWorkload::transfer() {
     call.then.pop_back();
     call.spoil(prefix_ + "closed/" + std::to_string(to));
   }
-  sender_->send(std::move(call), [this, from, to, amount](const TxnResponse& response) {
+  sender_->send(std::move(call), [=, this](const TxnResponse& response) {
+    if (successors > 0 && response.code == KvCode::ok) transfer(successors - 1);
     const bool certain = response.took_effect() && response.held;
     if (!certain && !response.in_doubt()) return;
     book(from, -amount, certain);

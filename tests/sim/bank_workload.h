@@ -29,7 +29,7 @@ class BankWorkload {
   using Balances = std::array<int64_t, kAccounts>;
 
   std::string key_of(size_t account) const;
-  void transfer();
+  void transfer(int successors = 0);  // each follows the response to the one before
   void book(size_t account, int64_t amount, bool certain);
   void read_balances(const std::function<void(const Balances&)>& done);
   void check_backup();
