@@ -115,6 +115,15 @@ TEST_F(SilenceTest, AWriteIsNotInDoubtForAChangeBeforeItWasForwarded) {
   EXPECT_EQ(answer.code, KvCode::ok);
 }
 
+TEST(PeerSilenceTest, AStallOfTheSenderCountsAsOneQuery) {
+  PeerStates peers;
+  for (const uint64_t now_ns : {100U, 110U, 900U}) peers.queried(1, now_ns, 12);
+  EXPECT_EQ(peers.silence_ns(1), 22U);
+  peers.heard_from(1);
+  peers.queried(1, 910, 12);
+  EXPECT_EQ(peers.silence_ns(1), 0U);
+}
+
 // The parameter says whether the client's node has a usable replica.
 struct WriteTermTest : SilenceTest, ::testing::WithParamInterface<bool> {
   void SetUp() override {

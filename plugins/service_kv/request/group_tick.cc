@@ -78,7 +78,8 @@ void GroupRoute::wake_polls() {
 }
 
 // It is with a silent node, and another one leads. A write can then only be in a term before that
-// leader's, so it takes effect before the writes that follow it, or never.
+// leader's, so it takes effect before the writes that follow it, or never. The exception is a
+// transaction that a combiner has accepted, which it may still commit through the new leaders.
 bool GroupRoute::is_stranded(const Operation& operation) const {
   if (operation.state != OperationState::forwarded || leader_.node == 0 ||
       operation.target == leader_.node || !is_silent(operation.target))

@@ -181,7 +181,8 @@ std::optional<Buffer> news_of_part(const AppliedHistory& history, const PollPart
                                    HistoryPosition applied, uint64_t room_bytes) {
   if (applied < part.after) return std::nullopt;
   const Area* area = history.table().find(part.area);
-  if (area && area->newest() <= part.after) return std::nullopt;
+  // The table is ahead of `applied` while a batch waits for the engine.
+  if (area && std::min(area->newest(), applied) <= part.after) return std::nullopt;
   if (!area || part.after < area->created || !history.tail().reaches(part.after)) return Buffer();
   ChangesPage page({std::string(part.area), {std::string(part.prefix)}, part.after}, applied);
   page.add_from(history.tail(), area->number);

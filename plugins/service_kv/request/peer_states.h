@@ -2,6 +2,7 @@
 #ifndef GREY_SERVICE_KV_REQUEST_PEER_STATES_H_
 #define GREY_SERVICE_KV_REQUEST_PEER_STATES_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -29,16 +30,19 @@ class PeerStates {
     return is_linked(node) && peers_[node].departing_nonce != peers_[node].linked_nonce;
   }
 
-  void queried(uint32_t node, uint64_t now_ns) {
-    if (Peer* peer = find_or_add(node); peer && peer->queried_ns == 0) peer->queried_ns = now_ns;
+  // At most `max_gap_ns` since the previous query count as silence: this loop may have stalled.
+  void queried(uint32_t node, uint64_t now_ns, uint64_t max_gap_ns) {
+    Peer* peer = find_or_add(node);
+    if (!peer) return;
+    if (peer->queried_ns != 0) peer->silence_ns += std::min(now_ns - peer->queried_ns, max_gap_ns);
+    peer->queried_ns = now_ns;
   }
   void heard_from(uint32_t node) {
-    if (node < peers_.size()) peers_[node].queried_ns = 0;
+    if (node < peers_.size()) peers_[node].queried_ns = peers_[node].silence_ns = 0;
   }
-  // For how long it has sent no reply at all, although a leader query needs one at once.
-  uint64_t silence_ns(uint32_t node, uint64_t now_ns) const {
-    const uint64_t since_ns = node < peers_.size() ? peers_[node].queried_ns : 0;
-    return since_ns == 0 ? 0 : now_ns - since_ns;
+  // For how long it has been sent leader queries without sending any reply.
+  uint64_t silence_ns(uint32_t node) const {
+    return node < peers_.size() ? peers_[node].silence_ns : 0;
   }
 
  private:
@@ -48,6 +52,7 @@ class PeerStates {
     std::optional<uint64_t> linked_nonce;
     std::optional<uint64_t> departing_nonce;
     uint64_t queried_ns = 0;
+    uint64_t silence_ns = 0;
   };
 
   Peer* find_or_add(uint32_t node) {

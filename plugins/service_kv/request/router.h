@@ -149,7 +149,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   bool accepts_requests(uint32_t node) override { return peers_.accepts_requests(node); }
   void forward(Operation* operation, uint32_t node) override;
   void query_leader(uint32_t group, uint32_t node) override;
-  uint64_t silence_ns(uint32_t node) override { return peers_.silence_ns(node, loop_->now_ns()); }
+  uint64_t silence_ns(uint32_t node) override { return peers_.silence_ns(node); }
   void forget(Operation* operation) override { forwarded_.erase(operation->id); }
   void finish(Operation* operation) override;
   void attend(GroupRoute* route) override;

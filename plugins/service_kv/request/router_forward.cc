@@ -40,7 +40,8 @@ Router::Outgoing& Router::outgoing_to(uint32_t node) {
 
 void Router::query_leader(uint32_t group, uint32_t node) {
   if (!linked(node)) return;
-  peers_.queried(node, loop_->now_ns());
+  constexpr uint64_t kLongestGapParts = 8;  // slightly longer than a route waits between queries
+  peers_.queried(node, loop_->now_ns(), topology_->election_timeout_ns / kLongestGapParts);
   ForwardedRequest request{first_id_ + group, group, OperationKind::leader_query};
   request.remaining_ns = topology_->election_timeout_ns;
   outgoing_to(node).batch.add(request, {});

@@ -70,5 +70,23 @@ TEST_F(JointPollTest, AJointPollDeliversAtOnceAndFollowsTheLeader) {
   EXPECT_GE(clients[0].watch->behind_ms(), 8000U);
 }
 
+TEST_F(JointPollTest, PollsKeepWaitingWhileTheEngineRefusesTheirEvents) {
+  for (const char* prefix : {"a/", "b/"}) watch(prefix);
+  world.run_for(4000);
+  servers[0]->storage.write_faults.assign(100'000, StatusCode::busy);
+  const std::string value(100 << 10, 'v');
+  Answer first;
+  Answer second;
+  submit(1, request_for(KvOperation::put, "a/{1}", value), &first);
+  submit(1, request_for(KvOperation::put, "b/{1}", value), &second);
+  const double before = forwarded();
+  world.run_for(5000);
+  EXPECT_LT(forwarded() - before, 8 * 10);
+  EXPECT_EQ(clients[0].lines.size(), 0U);
+  servers[0]->storage.write_faults.clear();
+  world.run_for(3000);
+  for (const WatchClient& client : clients) EXPECT_EQ(client.lines.size(), 1U);
+}
+
 }  // namespace
 }  // namespace grey::kv

@@ -80,6 +80,7 @@ void NodeFeed::polled(ReceivedPage page) {
   for (ReceivedSet& set : page.sets) recent_.add(std::move(set));
   position_ = std::max(position_, page.head.through);
   current_at_ns_ = std::max(current_at_ns_, page.current_at_ns);
+  if (is_quiet_) poll_leader();  // now, to stay in step with the shard's other quiet areas
   // The backlog may be of keys that nobody watches, which separate polls leave at the leader.
   const auto wants_all = [this](const auto& each) { return each.second.poll.prefix == prefix_; };
   const bool unshares = page.head.more && std::ranges::none_of(subscribers_, wants_all);
