@@ -100,12 +100,14 @@ class Writer final : public Implements<SnapshotWriter>, private Completion {
   }
 
   void write(ByteView chunk, uint32_t checksum, Completion* done) noexcept override {
+    if (yield_until_ns_ == 0)
+      yield_until_ns_ = loop_->now_ns() + chunk.size * 1'000'000'000 / kBacklogCopyRate;
     if (yields_to_ && loop_->now_ns() < yield_until_ns_ && has_compaction_backlog(yields_to_)) {
       GREY_MARK("snapshot: an import yields to compactions");
       begin(done, false);
       return post_result(make_status(StatusCode::busy));
     }
-    yield_until_ns_ = loop_->now_ns() + chunk.size * 1'000'000'000 / kBacklogCopyRate;
+    yield_until_ns_ = 0;
     Status status = decode_snapshot_chunk(chunk, &items_);
     std::string_view last = last_key_;
     bool any = any_;
@@ -177,7 +179,7 @@ class Writer final : public Implements<SnapshotWriter>, private Completion {
   const AppliedState state_;
   KvMachine* machine_;
   Storage* const yields_to_;
-  uint64_t yield_until_ns_ = 0;
+  uint64_t yield_until_ns_ = 0;  // of the chunk that waits
   Posted posted_{this};
   std::vector<ScanItem> items_;
   SnapshotProgress next_{};    // of the chunk that is being written
