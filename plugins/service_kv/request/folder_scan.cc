@@ -10,13 +10,19 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint64_t kFolderSliceNs = 50'000'000;
 constexpr uint32_t kFirstFolderReadItems = 4;
 constexpr uint64_t kMaxFolderReadItems = 1000;
 constexpr uint32_t kLargeRecordBytes = 512;
 // Stepping over so many records costs about as much as starting another read.
 constexpr uint64_t kSmallRecordsPerSeek = 16;
 constexpr uint64_t kLargeRecordsPerSeek = 2;
+
+// Leaves time for the shards that are asked later. A short slice would multiply the scans just when
+// the node is busy.
+uint64_t folder_slice_end_ns(uint64_t now_ns, uint64_t deadline_ns) {
+  constexpr uint64_t kLongestSliceNs = 1'000'000'000;
+  return now_ns + std::min((deadline_ns - std::min(deadline_ns, now_ns)) / 4, kLongestSliceNs);
+}
 
 ScanArguments decoded_scan_arguments(const Buffer& payload) {
   ScanArguments arguments;
@@ -26,10 +32,10 @@ ScanArguments decoded_scan_arguments(const Buffer& payload) {
 
 }  // namespace
 
-FolderScan::FolderScan(Buffer payload, uint64_t now_ns)
+FolderScan::FolderScan(Buffer payload, uint64_t now_ns, uint64_t deadline_ns)
     : payload_(std::move(payload)),
       arguments_(decoded_scan_arguments(payload_)),
-      slice_end_ns_(now_ns + kFolderSliceNs),
+      slice_end_ns_(folder_slice_end_ns(now_ns, deadline_ns)),
       cursor_(arguments_),
       read_items_(std::min(arguments_.limit, kFirstFolderReadItems)),
       reads_values_(arguments_.whole) {}
@@ -119,7 +125,8 @@ void FolderScan::plan_read(const Yield& yield) {
       2 * yield.large > yield.examined ? kLargeRecordsPerSeek : kSmallRecordsPerSeek;
   uint64_t items = per_seek * (yield.entries + yield.hidden);
   if (yield.entries != 0) {
-    const uint64_t missing = arguments_.limit - page_.count();
+    // With a margin, so that the last few entries need no read of their own.
+    const uint64_t missing = uint64_t{arguments_.limit - page_.count()} * 9 / 8;
     items = std::min(items, missing * yield.examined / yield.entries);
   }
   read_items_ = static_cast<uint32_t>(std::clamp<uint64_t>(items, 1, kMaxFolderReadItems));

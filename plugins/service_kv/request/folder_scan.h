@@ -17,7 +17,7 @@ namespace grey::kv {
 class FolderScan {
  public:
   // `payload` is valid ScanArguments with a separator.
-  FolderScan(Buffer payload, uint64_t now_ns);
+  FolderScan(Buffer payload, uint64_t now_ns, uint64_t deadline_ns);
 
   // Its bounds are valid until take().
   ScanRequest next_read(uint32_t partition) const;

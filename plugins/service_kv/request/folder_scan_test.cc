@@ -35,7 +35,7 @@ struct FolderScanTest : ::testing::TestWithParam<bool> {
   }
   // The entries of one page in ascending order, with the size of each value.
   Names list(uint64_t now_ns = 0) {
-    scan.emplace(encode_scan_arguments(arguments), 0);
+    scan.emplace(encode_scan_arguments(arguments), 0, 2'000'000'000);
     while (status.ok() && !scan->is_complete(now_ns)) serve(scan->next_read(0));
     encoded = scan->page();
     result = {};
@@ -127,7 +127,8 @@ TEST_P(FolderScanTest, AValueBeyondThePageIsWithheld) {
 TEST_P(FolderScanTest, ASlowScanEndsAtItsFirstEntry) {
   for (const char* folder : {"a/", "d/"}) fill(folder, 10, 1, true);
   for (const char* folder : {"b/", "c/"}) fill(folder, 300);
-  EXPECT_EQ(list(UINT64_MAX), Names{GetParam() ? "c/" : "b/"});
+  EXPECT_EQ(list(400'000'000).size(), 2U);
+  EXPECT_EQ(list(500'000'000), Names{GetParam() ? "c/" : "b/"});
   EXPECT_TRUE(result.more);
 }
 

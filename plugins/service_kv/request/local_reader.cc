@@ -16,7 +16,6 @@ namespace grey::kv {
 namespace {
 
 constexpr uint32_t kItemsWhereNoneWas = 1000;  // page size after a page of expired keys
-constexpr uint64_t kFolderReplyNs = 50'000'000;  // before the deadline, a scan returns what it has
 constexpr uint64_t kOptionalSettleNs = 200'000'000;
 
 class OperationValue final : public ValueSink {
@@ -370,7 +369,10 @@ void LocalReader::read_page(Operation* operation) {
     request.max_items = std::max(request.max_items, kItemsWhereNoneWas);
   if (arguments.separator.size != 0) {
     auto& scan = operation->read_as<ScanProgress>().folders;
-    if (!scan) scan = std::make_shared<FolderScan>(operation->payload, host_->loop()->now_ns());
+    if (!scan) {
+      scan = std::make_shared<FolderScan>(operation->payload, host_->loop()->now_ns(),
+                                          operation->deadline_ns);
+    }
     request = scan->next_read(replica_->group_number());
   }
   host_->storage()->submit_scan(host_->loop(), &request, operation);
@@ -424,9 +426,7 @@ void LocalReader::folders_read(Operation* operation, Status status, std::span<co
     for (const ScanItem& item : items) bytes += item.key.size + item.value.size;
     host_->fetches()->spend(bytes);
     scan->current_at_ns = std::min(scan->current_at_ns, operation->current_at_ns);
-    const uint64_t now_ns = host_->loop()->now_ns();
-    const bool is_late = now_ns + kFolderReplyNs >= operation->deadline_ns;
-    if (!scan->is_complete(is_late ? UINT64_MAX : now_ns)) return read_on(operation);
+    if (!scan->is_complete(host_->loop()->now_ns())) return read_on(operation);
     operation->current_at_ns = scan->current_at_ns;
     operation->value = scan->page();
   }
