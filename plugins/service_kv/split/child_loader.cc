@@ -58,8 +58,16 @@ SplitCommand ChildLoader::load_for(uint32_t child) const {
 }
 
 uint64_t ChildLoader::timeout_ns() const {
-  return std::clamp(2 * router_->current_topology()->election_timeout_ns, kMinLoadTimeoutNs,
+  const uint64_t least_ns = is_urgent() ? 2 * kMinLoadTimeoutNs : kMinLoadTimeoutNs;
+  return std::clamp(2 * router_->current_topology()->election_timeout_ns, least_ns,
                     kMaxLoadTimeoutNs);
+}
+
+// A sealed parent keeps the short timeout, so that it gives up in time.
+bool ChildLoader::is_urgent() const {
+  const Handover* parent = state_();
+  return parent && parent->phase == HandoverPhase::copying &&
+         router_->replica(parent_)->split_throttle().may_soon_delay();
 }
 
 std::string ChildLoader::lowest_cursor() const {
@@ -108,7 +116,8 @@ Async<std::string> ChildLoader::step(uint64_t max_bytes) {
   if (!round.obstacle.empty()) {
     window_.round_failed();
   } else if (has_sent) {
-    window_.round_ended(round.weight, router_->own_loop()->now_ns() - started_ns, timeout_ns());
+    window_.round_ended(round.weight, router_->own_loop()->now_ns() - started_ns, timeout_ns(),
+                        is_urgent());
   }
   co_return round.obstacle;
 }

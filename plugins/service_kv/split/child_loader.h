@@ -58,6 +58,7 @@ class ChildLoader {
   struct Round;
 
   SplitCommand load_for(uint32_t child) const;
+  bool is_urgent() const;  // see LoadWindow
   // Of the child that is behind. Both must be known.
   std::string lowest_cursor() const;
   Async<> send_pages(Round* round, std::string limit, uint64_t max_bytes);

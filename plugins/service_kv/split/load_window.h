@@ -24,14 +24,17 @@ class LoadWindow {
   uint64_t last_round_ns() const { return last_round_ns_; }
 
   void round_failed() { bytes_ = kMinBytes; }
-  void round_ended(uint64_t weight, uint64_t elapsed_ns, uint64_t timeout_ns) {
+  // `is_urgent`: writers depend on the copy's speed, and may be what makes the rounds slow.
+  void round_ended(uint64_t weight, uint64_t elapsed_ns, uint64_t timeout_ns,
+                   bool is_urgent = false) {
     constexpr uint64_t kQueueNs = 200'000'000;
     last_round_ns_ = elapsed_ns;
     quickest_ns_ = std::min(quickest_ns_, elapsed_ns);
-    if (elapsed_ns > std::min(4 * quickest_ns_ + kQueueNs, timeout_ns / 4 * 3)) {
+    const bool delays_clients = !is_urgent && elapsed_ns > 4 * quickest_ns_ + kQueueNs;
+    if (delays_clients || elapsed_ns > timeout_ns / 2) {
       bytes_ = std::max(bytes_ / 2, kMinBytes);
     } else if (weight >= bytes_) {
-      bytes_ = std::min(2 * bytes_, kMaxBytes);
+      bytes_ = std::min(2 * bytes_, is_urgent ? 2 * kMaxBytes : kMaxBytes);
     }
   }
 

@@ -24,6 +24,13 @@ TEST(LoadWindowTest, GrowsToItsBoundOnADistantLinkAndRestartsAfterAFailure) {
   EXPECT_EQ(window.bytes(), LoadWindow::kMinBytes);
 }
 
+TEST(LoadWindowTest, DoesNotYieldToWritersThatWaitForIt) {
+  LoadWindow window = window_on_link(1'000'000, 100 << 20);
+  for (int round = 0; round < 3; ++round)
+    window.round_ended(window.bytes(), 900'000'000, 2'000'000'000, true);
+  EXPECT_EQ(window.bytes(), 2 * LoadWindow::kMaxBytes);
+}
+
 TEST(LoadWindowTest, StaysSmallOnANarrowLink) {
   EXPECT_LE(window_on_link(20'000'000, 1 << 20).bytes(), 2 * LoadWindow::kMinBytes);
 }

@@ -28,7 +28,7 @@ constexpr uint64_t kDrainPauseNs = 3'000'000'000;  // after a drain that has fai
 constexpr uint64_t kChildCheckNs = 30'000'000'000;
 constexpr uint64_t kSealedElections = 5;  // how long a sealed parent waits for its children
 constexpr uint64_t kPacedRoundsPerSecond = 4;
-constexpr uint64_t kThrottledTimeouts = 3;  // of loads; then a stalled copy releases the writers
+constexpr uint64_t kThrottledTimeouts = 2;  // of loads; then a stalled copy releases the writers
 constexpr uint32_t kMaxSplitAttempts = 3;
 constexpr uint64_t kCensusSpeedup = 8;  // over the copy, because it only reads
 
@@ -310,7 +310,9 @@ void SplitDriver::renew_throttle() {
 void SplitDriver::credit_writers(ChildLoader::Advance advance) {
   renew_throttle();
   SplitThrottle& throttle = replica_->split_throttle();
-  if (progress_.loader->is_current()) return throttle.caught_up(progress_.loader->window().bytes());
+  // Half a window, so that the next round reaches the end of the journal again.
+  if (progress_.loader->is_current())
+    return throttle.caught_up(progress_.loader->window().bytes() / 2);
   throttle.copied(advance.copied);
   throttle.replayed(advance.replayed);
 }
