@@ -42,6 +42,10 @@ bool Feed::follow(HistoryPosition position, const std::string& prefix, uint64_t 
   return true;
 }
 
+uint64_t Feed::current_at_ns() const {
+  return std::max(current_at_ns_, exchange_->current_at_ns(key_.first, position_));
+}
+
 // The poll is deferred, so that watches that open together share it.
 void Feed::restart() {
   recent_.reset(position_);

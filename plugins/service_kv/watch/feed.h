@@ -57,7 +57,7 @@ class Feed : public std::enable_shared_from_this<Feed> {
   bool is_polling() const { return polling_; }
   // Followers have been offered everything up to here.
   HistoryPosition position() const { return position_; }
-  uint64_t current_at_ns() const { return current_at_ns_; }
+  uint64_t current_at_ns() const;
 
   // Starts to follow, unless the feed has already passed `position`. All keys of the follower begin
   // with `prefix`.

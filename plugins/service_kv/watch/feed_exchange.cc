@@ -11,7 +11,8 @@ FeedExchange::FeedExchange(Router* router, WatchPageReader* reader, WatchShared*
       calls_(router->calls()),
       reader_(reader),
       shared_(shared),
-      leader_polls_(router, reader) {
+      leader_polls_(router, reader,
+                    [this](const std::vector<IdleShard>& shards) { announce(shards); }) {
   shared->exchanges[loop_->index()] = this;
 }
 
@@ -32,6 +33,22 @@ void FeedExchange::leave(const AreaKey& key) {
     feed->leave(from);
     if (!feed->has_subscribers()) home->node_feeds_.erase(key);
   });
+}
+
+uint64_t FeedExchange::current_at_ns(uint32_t shard, HistoryPosition position) const {
+  return shard < idle_.size() && idle_[shard].position <= position ? idle_[shard].current_at_ns : 0;
+}
+
+void FeedExchange::announce(const std::vector<IdleShard>& shards) {
+  for (uint32_t loop = 0; loop < shared_->exchanges.size(); ++loop) {
+    send(loop, [shards](FeedExchange* receiver) {
+      for (const IdleShard& each : shards) {
+        if (receiver->idle_.size() <= each.shard) receiver->idle_.resize(each.shard + 1);
+        IdleShard& known = receiver->idle_[each.shard];
+        if (known.current_at_ns < each.current_at_ns) known = each;
+      }
+    });
+  }
 }
 
 void FeedExchange::stop() {

@@ -26,6 +26,8 @@ class FeedExchange {
   void poll(const AreaKey& key, FeedPoll poll);
   // This loop no longer polls the key.
   void leave(const AreaKey& key);
+  // A time at which the idle shard had committed nothing after `position`; 0: unknown.
+  uint64_t current_at_ns(uint32_t shard, HistoryPosition position) const;
   // It then neither sends nor accepts messages.
   void stop();
 
@@ -44,6 +46,7 @@ class FeedExchange {
   WatchPageReader::Done reply_to(uint32_t loop, const AreaKey& key, uint64_t id);
   void replied(const AreaKey& key, uint64_t id, ReceivedPage page);
   FeedPoll::Progress progress_to(uint32_t loop, const AreaKey& key, uint64_t id);
+  void announce(const std::vector<IdleShard>& shards);
   void send(uint32_t loop, Message message);
   void flush();
   void receive(const std::vector<Message>& messages);
@@ -54,6 +57,7 @@ class FeedExchange {
   const WatchShared* const shared_;
   LeaderPolls leader_polls_;
   std::map<AreaKey, Pending> pending_;
+  std::vector<IdleShard> idle_;  // by shard
   uint64_t last_id_ = 0;
   std::map<AreaKey, std::shared_ptr<NodeFeed>> node_feeds_;
   std::map<uint32_t, std::vector<Message>> outboxes_;  // by loop

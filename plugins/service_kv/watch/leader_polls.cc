@@ -1,5 +1,6 @@
 #include "watch/leader_polls.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "grey/glue/mark.h"
@@ -14,6 +15,8 @@ constexpr uint64_t kPollTimeoutNs = 4'000'000'000;
 // So many shards reply together: they share messages, and do not hold up the loop for long.
 constexpr uint64_t kShardsPerBeat = 64;
 constexpr uint64_t kBeatOffsetMs = 60;
+// A feed notices only at a reply that its watches have gone.
+constexpr uint32_t kMaxPollRepeats = 10;
 
 // The quiet polls of a shard end at the same point of each second, so the next ones start together.
 uint32_t ms_until_beat(uint32_t shard, uint64_t now_ns) {
@@ -28,13 +31,18 @@ void LeaderPolls::ask(const AreaKey& key, FeedPoll poll) {
   const auto& topology = router_->current_topology();
   if (!poll.is_quiet || !topology || topology->control->cluster.level < kJointPollLevel)
     return ask_alone(key.first, std::move(next), kPollWaitMs);
+  enqueue(key.first, std::move(next));
+}
+
+void LeaderPolls::enqueue(uint32_t shard, AreaPoll poll) {
   if (quiet_.empty()) router_->calls()->soon([this] { flush(); });
-  std::vector<AreaPoll>& polls = quiet_[key.first];
-  if (polls.size() == kMaxPollParts) ask_jointly(key.first, std::exchange(polls, {}));
-  polls.push_back(std::move(next));
+  std::vector<AreaPoll>& polls = quiet_[shard];
+  if (polls.size() == kMaxPollParts) ask_jointly(shard, std::exchange(polls, {}));
+  polls.push_back(std::move(poll));
 }
 
 void LeaderPolls::flush() {
+  if (!idle_.empty()) on_idle_(std::exchange(idle_, {}));
   for (auto& [shard, polls] : std::exchange(quiet_, {})) ask_jointly(shard, std::move(polls));
 }
 
@@ -52,13 +60,37 @@ void LeaderPolls::ask_jointly(uint32_t shard, std::vector<AreaPoll> polls) {
   read.parts.reserve(polls.size());
   for (const AreaPoll& each : polls) read.parts.push_back({each.area, each.prefix, each.after});
   // Moving the vector leaves the borrowed texts in place.
-  auto replied = [this, shard, polls = std::move(polls)](size_t part,
-                                                         std::optional<ReceivedPage> page) {
-    if (page) return polls[part].done(std::move(*page));
-    GREY_MARK("joint poll: a part asks alone");
-    ask_alone(shard, polls[part], 0);
+  auto done = [this, shard, polls = std::move(polls)](JointPage page) mutable {
+    replied(shard, std::move(polls), std::move(page));
   };
-  reader_->read_parts(shard, read, now_ns + kPollTimeoutNs, std::move(replied));
+  reader_->read_parts(shard, read, now_ns + kPollTimeoutNs, std::move(done));
+}
+
+void LeaderPolls::replied(uint32_t shard, std::vector<AreaPoll> polls, JointPage page) {
+  const auto may_repeat = [&page](const AreaPoll& each) {
+    return each.after == page.rest.head.through && each.repeats < kMaxPollRepeats;
+  };
+  if (page.rest.code == KvCode::ok && page.news.empty() && std::ranges::all_of(polls, may_repeat) &&
+      router_->refusal() != KvCode::starting) {
+    GREY_MARK("joint poll: it is repeated for an idle shard");
+    idle_.push_back({shard, page.rest.head.through, page.rest.current_at_ns});
+    for (AreaPoll& each : polls) ++each.repeats;
+    if (quiet_.empty()) router_->calls()->soon([this] { flush(); });
+    quiet_[shard].swap(polls);
+    for (AreaPoll& earlier : polls) enqueue(shard, std::move(earlier));
+    return;
+  }
+  for (size_t i = 0; i < polls.size(); ++i) {
+    const auto news = page.news.find(i);
+    if (news == page.news.end()) {
+      polls[i].done(page.rest);
+    } else if (std::optional<ReceivedPage>& own = news->second; own) {
+      polls[i].done(std::move(*own));
+    } else {
+      GREY_MARK("joint poll: a part asks alone");
+      ask_alone(shard, std::move(polls[i]), 0);
+    }
+  }
 }
 
 }  // namespace grey::kv

@@ -4,8 +4,10 @@
 #define GREY_SERVICE_KV_LEADER_POLLS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "watch/area_directory.h"
@@ -13,10 +15,22 @@
 
 namespace grey::kv {
 
+// Everything that the shard had committed by `current_at_ns` is at or before `position`.
+struct IdleShard {
+  uint32_t shard = 0;
+  HistoryPosition position = 0;
+  uint64_t current_at_ns = 0;
+};
+
 // On the router's loop. It and its arguments outlive the router's calls.
 class LeaderPolls {
  public:
-  LeaderPolls(Router* router, WatchPageReader* reader) : router_(router), reader_(reader) {}
+  using OnIdle = std::function<void(const std::vector<IdleShard>&)>;
+
+  // While a shard's position stays the same, most joint replies go to `on_idle` instead of to each
+  // poll, and the polls continue.
+  LeaderPolls(Router* router, WatchPageReader* reader, OnIdle on_idle)
+      : router_(router), reader_(reader), on_idle_(std::move(on_idle)) {}
 
   // The reply comes once, later.
   void ask(const AreaKey& key, FeedPoll poll);
@@ -27,14 +41,19 @@ class LeaderPolls {
     std::string prefix;
     HistoryPosition after;
     WatchPageReader::Done done;
+    uint32_t repeats = 0;
   };
 
   void ask_alone(uint32_t shard, AreaPoll poll, uint32_t wait_ms);
   void ask_jointly(uint32_t shard, std::vector<AreaPoll> polls);
+  void replied(uint32_t shard, std::vector<AreaPoll> polls, JointPage page);
+  void enqueue(uint32_t shard, AreaPoll poll);
   void flush();
 
   Router* const router_;
   WatchPageReader* const reader_;
+  const OnIdle on_idle_;
+  std::vector<IdleShard> idle_;                      // of this loop iteration
   std::map<uint32_t, std::vector<AreaPoll>> quiet_;  // of this loop iteration, by shard
 };
 

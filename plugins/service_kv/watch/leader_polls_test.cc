@@ -51,6 +51,20 @@ TEST_F(JointPollTest, TheQuietAreasOfAShardShareOnePoll) {
   EXPECT_NE(clients[0].token(), token);
 }
 
+TEST_F(JointPollTest, AnIdleShardKeepsWatchesCurrentAndItsPollsEndWithThem) {
+  for (const char* prefix : {"a/", "b/", "c/"}) watch(prefix);
+  world.run_for(4000);
+  for (int i = 0; i < 250; ++i) {
+    world.run_for(100);
+    for (WatchClient& client : clients) ASSERT_LT(client.watch->behind_ms(), 1500U);
+  }
+  clients.clear();
+  world.run_for(25'000);
+  const double before = forwarded();
+  world.run_for(5000);
+  EXPECT_EQ(forwarded(), before);
+}
+
 TEST_F(JointPollTest, AJointPollDeliversAtOnceAndFollowsTheLeader) {
   for (const char* prefix : {"a/", "b/", "c/x"}) watch(prefix);
   world.run_for(4000);

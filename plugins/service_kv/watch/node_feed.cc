@@ -30,7 +30,8 @@ void NodeFeed::poll(uint32_t subscriber, FeedPoll poll) {
   Subscriber& entry = subscribers_[subscriber];
   entry = {std::move(poll), loop_->now_ns() + kProgressAfterNs};
   if (loop_->now_ns() >= unshared_until_ns_ && recent_.reaches(entry.poll.after)) {
-    serve(&entry, false);
+    // An idle shard's next reply may be many seconds away.
+    serve(&entry, is_quiet_ && entry.poll.after < position_);
   } else {
     ask_leader_({entry.poll.prefix, entry.poll.after, std::exchange(entry.poll.done, nullptr)});
   }

@@ -38,27 +38,20 @@ void WatchPageReader::read(OperationKind kind, uint32_t shard, const WatchRead& 
 }
 
 void WatchPageReader::read_parts(uint32_t shard, const WatchRead& read, uint64_t deadline_ns,
-                                 std::function<void(size_t, std::optional<ReceivedPage>)> done) {
-  auto replied = [this, count = read.parts.size(), sent_ns = calls_->loop()->now_ns(),
+                                 std::function<void(JointPage)> done) {
+  auto replied = [this, sent_ns = calls_->loop()->now_ns(),
                   done = std::move(done)](const Operation& answer) {
-    WatchPage joint;
-    KvCode code = answer.code;
-    if (code == KvCode::ok && !decode_watch_page(answer.value.view(), &joint))
-      code = KvCode::internal;
-    const uint64_t current_at_ns = current_at_of(joint, sent_ns);
-    for (size_t i = 0; i < count; ++i) {
-      const auto news = std::ranges::find(joint.sets, i, &PositionedSet::position);
-      if (code != KvCode::ok) {
-        done(i, ReceivedPage{code, answer.message});
-      } else if (news == joint.sets.end()) {
-        done(i, ReceivedPage{code, "", {joint.through}, {}, current_at_ns});
-      } else if (news->set.size == 0) {
-        done(i, std::nullopt);
-      } else {
-        GREY_MARK("joint poll: a part has events");
-        done(i, with_time(decode(news->set), current_at_ns));
-      }
+    if (answer.code != KvCode::ok) return done({{answer.code, answer.message}});
+    WatchPage head;
+    if (!decode_watch_page(answer.value.view(), &head)) return done({{KvCode::internal}});
+    JointPage page{{KvCode::ok, "", {head.through}, {}, current_at_of(head, sent_ns)}};
+    for (const auto& [part, encoded] : head.sets) {
+      std::optional<ReceivedPage>& news = page.news[part];
+      if (encoded.size == 0) continue;
+      GREY_MARK("joint poll: a part has events");
+      news = with_time(decode(encoded), page.rest.current_at_ns);
     }
+    done(std::move(page));
   };
   calls_->call(
       {OperationKind::watch_changes, group_of_shard(shard), encode_watch_read(read), deadline_ns},

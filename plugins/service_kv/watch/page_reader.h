@@ -34,6 +34,11 @@ struct ReceivedPage {
   uint64_t current_at_ns = 0;  // everything committed by then is at or before `head.through`
 };
 
+struct JointPage {
+  ReceivedPage rest;                                          // for each part without news
+  std::map<uint64_t, std::optional<ReceivedPage>> news = {};  // by part; nothing: it must ask alone
+};
+
 // On one loop.
 class WatchPageReader {
  public:
@@ -44,9 +49,9 @@ class WatchPageReader {
   // `done` is called once, later.
   void read(OperationKind kind, uint32_t shard, const WatchRead& read, uint64_t deadline_ns,
             Done done);
-  // For a joint poll. `done` is called for each part, with nothing if the part must ask alone.
+  // Likewise, for a joint poll.
   void read_parts(uint32_t shard, const WatchRead& read, uint64_t deadline_ns,
-                  std::function<void(size_t part, std::optional<ReceivedPage>)> done);
+                  std::function<void(JointPage)> done);
   // For a page that another loop has read, because KvEvent::serial is unique only within a loop.
   void assign_serials(ReceivedPage* page);
 
