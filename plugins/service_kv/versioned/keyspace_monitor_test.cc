@@ -27,11 +27,11 @@ struct KeyspaceMonitorTest : KeyspaceFixture {
     state.status.keys = written;
     return state;
   }
-  double metric(const std::string& name, const std::string& keyspace,
+  double metric(const std::string& name, const std::string& label,
                 const std::string& more = "") {
     const auto& all = entry().node.host->metrics;
     const auto found =
-        all.find("grey_kv_keyspace_" + name + "{" + keyspace_label(keyspace) + more + "}");
+        all.find("grey_kv_keyspace_" + name + "{" + keyspace_label(label) + more + "}");
     return found == all.end() ? -1 : found->second;
   }
   std::vector<NoticeKind> reported_at(uint64_t now_ns) {
