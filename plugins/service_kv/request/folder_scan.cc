@@ -15,7 +15,10 @@ constexpr uint64_t kMaxFolderReadItems = 1000;
 constexpr uint32_t kLargeRecordBytes = 512;
 // Stepping over so many records costs about as much as starting another read.
 constexpr uint64_t kSmallRecordsPerSeek = 16;
+constexpr uint64_t kReverseRecordsPerSeek = 8;
 constexpr uint64_t kLargeRecordsPerSeek = 2;
+// Among large folders, only one read in so many is long enough to notice smaller ones.
+constexpr uint32_t kFoldersPerProbe = 8;
 
 // Leaves time for the shards that are asked later. A short slice would multiply the scans just when
 // the node is busy.
@@ -121,9 +124,11 @@ void FolderScan::skip(std::string_view key, const KeyVisibility& visible) {
 }
 
 void FolderScan::plan_read(const Yield& yield) {
-  const uint64_t per_seek =
-      2 * yield.large > yield.examined ? kLargeRecordsPerSeek : kSmallRecordsPerSeek;
+  uint64_t per_seek = arguments_.reverse ? kReverseRecordsPerSeek : kSmallRecordsPerSeek;
+  if (2 * yield.large > yield.examined) per_seek = kLargeRecordsPerSeek;
   uint64_t items = per_seek * (yield.entries + yield.hidden);
+  const bool was_one_folder = yield.entries == 1 && yield.hidden == 0 && !last_folder_.empty();
+  if (was_one_folder && page_.count() % kFoldersPerProbe != 1) items = 2;
   if (yield.entries != 0) {
     // With a margin, so that the last few entries need no read of their own.
     const uint64_t missing = uint64_t{arguments_.limit - page_.count()} * 9 / 8;

@@ -79,14 +79,14 @@ TEST_P(FolderScanTest, SmallFoldersShareReads) {
   for (int i = 0; i < 500; ++i) fill(std::to_string(i) + "/", 3);
   EXPECT_EQ(list().size(), 500U);
   EXPECT_FALSE(result.more);
-  EXPECT_LE(reads, 6U);
+  EXPECT_LE(reads, 8U);
 }
 
 TEST_P(FolderScanTest, ALargeFolderCostsOneShortRead) {
   for (int i = 0; i < 20; ++i) fill(std::to_string(i) + "/", 300);
   EXPECT_EQ(list().size(), 20U);
   EXPECT_LE(reads, 21U);
-  EXPECT_LE(records, 20U * 32);
+  EXPECT_LE(records, 20U * 5);
 }
 
 TEST_P(FolderScanTest, ValuesInFoldersAreNotCopied) {
