@@ -32,11 +32,14 @@ void TxnObserver::applying(uint32_t machine, uint32_t group, const CommittedEntr
     return;
   }
   if (!kv::is_txn_part(command) || !kv::decode_txn_part(command, &part).ok()) return;
+  // Shared commits are rare among all steps, so a third of the seeds aim only at them.
+  const bool is_batch = part.role == kv::PartRole::hold || kv::claims_of(part.program).empty();
+  const bool is_target = is_batch || cluster_->options().seed % 3 != 0;
   if (part.type == kv::CommandType::commit) {
-    if (!part.participants.empty()) report(TxnStep::commit, part.id);
+    if (is_target && !part.participants.empty()) report(TxnStep::commit, part.id);
     return;
   }
-  report(TxnStep::prepare, part.id);
+  if (is_target) report(TxnStep::prepare, part.id);
   if (part.role == kv::PartRole::stage) return;
   if (truth_ && truth_->was_refused(group, entry.index)) return;
   if (prepares_.try_emplace({group, part.id}, entry.index).first->second != entry.index) {
