@@ -173,6 +173,7 @@ Status DurableEngine::open_view(uint32_t partition, StorageView** out) noexcept 
 Status DurableEngine::begin_import(uint32_t partition, uint64_t applied_index,
                                    uint64_t applied_term, ByteView label,
                                    StorageImport** out) noexcept {
+  backlog_.calls += 8;  // starts or ends a backlog, which an import is too short to wait for
   const EnginePartition empty{
       .applied_index = applied_index, .applied_term = applied_term, .label = string_of(label)};
   *out = make_ref<Import>(this, partition, empty).detach();
