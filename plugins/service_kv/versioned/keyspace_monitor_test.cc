@@ -27,8 +27,7 @@ struct KeyspaceMonitorTest : KeyspaceFixture {
     state.status.keys = written;
     return state;
   }
-  double metric(const std::string& name, const std::string& label,
-                const std::string& more = "") {
+  double metric(const std::string& name, const std::string& label, const std::string& more = "") {
     const auto& all = entry().node.host->metrics;
     const auto found =
         all.find("grey_kv_keyspace_" + name + "{" + keyspace_label(label) + more + "}");
