@@ -8,6 +8,7 @@
 #include "grey/glue/mark.h"
 #include "request/folder_cursor.h"
 #include "request/range.h"
+#include "runtime/own_identity.h"
 
 namespace grey::kv {
 namespace {
@@ -241,12 +242,30 @@ class FolderJob final : private RangeScans {
   uint64_t page_bytes_ = 0;
 };
 
+// A scan stores nothing, so a new cluster need not wait for its feature level.
+bool members_scan_folders(Router* router) {
+  const Topology& topology = *router->current_topology();
+  const ControlState& control = *topology.control;
+  if (control.cluster.level >= kFolderScanLevel) return true;
+  if (control.revision != 0 && control.cluster.next_level < kFolderScanLevel) return false;
+  const Identity own = own_identity(router->host());
+  const auto has_own_version = [&](const Member* member) {
+    PeerInfo peer{};
+    peer.struct_size = sizeof(peer);
+    return member->number == topology.own_number ||
+           (router->host()->peers()->info(member->number, &peer) &&
+            std::string_view(peer.version) == own.version);
+  };
+  return own.highest_level >= kFolderScanLevel &&
+         std::ranges::all_of(topology.members, has_own_version);
+}
+
 }  // namespace
 
 void list_folders(Router* router, const KvRangeRequest& request, const KvFolderLevel& level,
                   MemoryAccount* account, KvDemand* demand, KvRangeDone* done) {
   if (level.separator.size == 0 || level.limit == 0 || !router->serving() ||
-      router->current_topology()->control->cluster.level < kFolderScanLevel) {
+      !members_scan_folders(router)) {
     return RangeJob::start(router, request, account, demand, done);
   }
   admit_range(
