@@ -162,7 +162,7 @@ Async<> Combiner::run(BatchMembers members) {
   schedule();
 }
 
-// The revision tells the member's node how contended its keys are.
+// The reply's last byte tells the member's node how contended its keys are.
 void Combiner::respond(std::unique_ptr<BatchMember> member, size_t batch_size) {
   Operation* operation = member->operation;
   claims_ -= member->keys.size();
@@ -170,8 +170,10 @@ void Combiner::respond(std::unique_ptr<BatchMember> member, size_t batch_size) {
   if (member->fate == Fate::in_doubt) return end_member_request(operation, KvCode::unknown_outcome);
   if (member->fate == Fate::not_combinable) return end_member_request(operation, kNotCombinable);
   if (member->fate != Fate::committed) return end_member_request(operation, kNotCombinedNow);
-  operation->revision = batch_size + (member->has_waited ? 1 : 0);
-  operation->value = std::move(member->reply);
+  const size_t contenders = std::min<size_t>(batch_size + (member->has_waited ? 1 : 0), UINT8_MAX);
+  operation->value = Buffer::allocate(member->reply.size() + 1);
+  *std::copy_n(member->reply.data(), member->reply.size(), operation->value.mutable_data()) =
+      static_cast<uint8_t>(contenders);
   end_member_request(operation, KvCode::ok);
 }
 

@@ -98,10 +98,14 @@ Async<std::optional<TxnAnswer>> CombinerClient::ask(uint64_t age) {
   const ShardReply answer = co_await calls->ask_shard(std::move(call));
   job_->steps.add(group, answer->timeline);
 
-  if (job_->replies.back().take(*answer)) {
-    const uint64_t crowd = answer->revision;
+  PartReply& reply = job_->replies.back();
+  reply.bytes = answer->value;
+  const ByteView bytes = reply.bytes.view();
+  if (answer->code == KvCode::ok && bytes.size != 0 &&
+      decode_txn_reply({bytes.data, bytes.size - 1}, &reply)) {
+    const uint8_t crowd = bytes.data[bytes.size - 1];
     if (crowd == 1 || crowd >= kHotCrowd) hot->set_hot(keys, crowd != 1, calls->now_ns());
-    co_return member_answer(plan.txn(), job_->replies.back());
+    co_return member_answer(plan.txn(), reply);
   }
   if (answer->code == kNotCombinable) {
     requests_left_ = 0;
