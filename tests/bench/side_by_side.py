@@ -17,7 +17,8 @@ from scale_cluster import ScaleCluster
 # Operation, connections, and keys if they are not --keys. Gets come first, while all stores are fresh.
 LOADS: dict[str, tuple[str, int, int | None]] = {
     "get-1": ("get", 1, None), "get-256": ("get", 256, None), "put-1": ("put", 1, None), "put-256": ("put", 256, None),
-    "txn-1": ("txn", 1, None), "txn-256": ("txn", 256, None), "txn-hot": ("txn", 50, 10)}
+    "txn-1": ("txn", 1, None), "txn-256": ("txn", 256, None), "txn-hot": ("txn", 50, 10),
+    "txn-warm": ("txn", 50, 100)}
 Systems = dict[str, tuple[Cluster, list[str]]]  # with their load generators
 
 
