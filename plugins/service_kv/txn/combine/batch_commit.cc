@@ -42,6 +42,7 @@ class BatchCommit {
   uint64_t commit_by_ns_ = UINT64_MAX;
   uint64_t verdict_by_ns_ = 0;
   std::vector<Participant> participants_;  // the shards that are held
+  bool is_home_available_ = true;
 };
 
 // If possible, the home is the shard that this node was asked as the leader of, which saves a hop.
@@ -80,7 +81,7 @@ Async<> BatchCommit::run() {
   // Members that write nothing need the commit too: it proves that no lock was dropped.
   Fate fate = Fate::not_now;
   const bool is_staged = std::count(staged.begin(), staged.end(), false) == 0;
-  if (is_staged && evaluated != 0) {
+  if (is_staged && evaluated != 0 && is_home_available_) {
     fate = co_await decide();
   }
   if (fate == Fate::committed) {
@@ -157,6 +158,7 @@ Async<std::vector<uint64_t>> BatchCommit::reserve_revisions(uint32_t group, size
 // The batch continues without the shard and its members.
 void BatchCommit::leave_out(uint32_t group, KvCode why) {
   GREY_MARK("txn: a batch continues without a shard");
+  if (group == common_.home && why != kKeyLocked) is_home_available_ = false;
   if (why == KvCode::ok || why == KvCode::unknown_outcome) {
     router_->resolver()->resolve(group, {common_.id, Branch::none}, nullptr);
   }
