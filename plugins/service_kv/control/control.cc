@@ -85,6 +85,7 @@ void Control::start(const GenesisRecord& record, uint32_t own_number,
     if (member.number != own_number) addresses_[member.number] = member.raft_address;
   }
   const Identity own = own_identity(host_);
+  set_level_in_doubt(own.level >= kKeyspaceLevel);
   ControlState initial = control_state_of(record, own.level);
   // Those of a backup, or of a control state that was lost.
   if (std::string rules = shared_->access_rules(); !rules.empty()) {
@@ -162,8 +163,10 @@ void Control::read(Status status, const std::shared_ptr<const ControlState>& sta
   if (state && state->groups.size() >= topology_->groups() &&
       state->shard_map().groups() == state->groups.size()) {
     const bool had_company = founder_has_company(*topology_);
+    const bool was_in_doubt = topology_->is_level_in_doubt;
     topology_ = make_topology(record_, state, topology_->own_number, topology_->election_timeout_ns,
                               first_new_group_);
+    set_level_in_doubt(was_in_doubt && state->cluster.level < kKeyspaceLevel);
     // Blocks, once: the marker must be on disk before the keepers can act on this state.
     if (!had_company && founder_has_company(*topology_) && !has_grown(host_->files())) {
       note_growth(host_->files());
@@ -195,6 +198,7 @@ Async<> Control::open_replicas() {
 }
 
 void Control::follow() {
+  scope_.spawn(confirm_level());
   locals_.resize(shared_->routers.size());
   const auto refused = [this](const std::vector<ReplicaPlacement>& replicas, Status why) {
     post(host_->loop(0), [this, replicas, why] { refuse_joining(replicas, why); });
@@ -234,6 +238,29 @@ void Control::distribute() {
   }
   changed_(topology_);
   scope_.spawn(find_first_new_group());
+}
+
+void Control::set_level_in_doubt(bool in_doubt) {
+  if (topology_->is_level_in_doubt == in_doubt) return;
+  auto changed = std::make_shared<Topology>(*topology_);
+  changed->is_level_in_doubt = in_doubt;
+  topology_ = std::move(changed);
+}
+
+// The data directory's level is only an upper bound: a finalize may have been cancelled.
+Async<> Control::confirm_level() {
+  constexpr uint64_t kLevelReadNs = 2'000'000'000;
+  constexpr uint64_t kLevelRetryNs = 100'000'000;
+  while (topology_->is_level_in_doubt && !scope_.stopping()) {
+    const ControlRevision newest =
+        co_await read_control_revision(shared_->routers[0].get(), kLevelReadNs);
+    if (scope_.stopping() || !topology_->is_level_in_doubt) break;
+    if (newest.code == KvCode::ok && topology_->control->revision >= newest.revision) {
+      set_level_in_doubt(false);
+      co_return distribute();
+    }
+    co_await scope_.sleep(kLevelRetryNs);
+  }
 }
 
 // The stored control state may be old, so only a confirmed one shows which groups do not exist yet.

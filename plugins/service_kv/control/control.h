@@ -77,6 +77,8 @@ class Control final : public JobComponent, private ControlObserver {
   Async<> open_replicas();
   void distribute();
   Async<> find_first_new_group();
+  void set_level_in_doubt(bool in_doubt);
+  Async<> confirm_level();
   void refuse_joining(const std::vector<ReplicaPlacement>& replicas, Status why);
   void meet_members();
   void prepare_levels();

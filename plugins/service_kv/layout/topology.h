@@ -24,6 +24,8 @@ struct Topology {
   uint64_t election_timeout_ns = 0;
   uint32_t first_new_group =
       UINT32_MAX;  // from it on, groups were created after this process started
+  // The data directory may have keyspaces, and a crash may have cost `control` that feature level.
+  bool is_level_in_doubt = false;
 
   std::vector<uint32_t> member_numbers() const {
     std::vector<uint32_t> numbers;
@@ -42,6 +44,7 @@ struct Topology {
   // the feature level first, and a restored cluster has them from its start.
   bool hides_keyspace_keys() const {
     return std::max(control->cluster.level, control->cluster.next_level) >= kKeyspaceLevel ||
+           is_level_in_doubt ||
            (control->revision == 0 && record.settings.restored.begin_index != 0);
   }
   // Where the group should be, the preferred leader first. Who votes there may differ for a while.

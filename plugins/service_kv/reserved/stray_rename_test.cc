@@ -63,6 +63,21 @@ struct StrayKeysTest : KeyspaceFixture {
   }
 };
 
+TEST_F(StrayKeysTest, ARestartedNodeHidesThemUntilItHasConfirmedALowerLevel) {
+  start_upgraded();
+  ASSERT_EQ(put(1, "__keyspace__/{k}/a", "1").code, KvCode::ok);
+  servers[2]->kill();
+  servers[2]->node.identity.level = kKeyspaceLevel;
+  decree.lead(kControlGroup, 0);
+  servers[2]->boot(1);
+  world.run_for(10'000);
+  ASSERT_EQ(get(3, "other").code, KvCode::not_found);
+  EXPECT_EQ(get(3, "__keyspace__/{k}/a").code, KvCode::starting);
+  decree.lead(kControlGroup, 1);
+  world.run_for(3000);
+  EXPECT_EQ(get(3, "__keyspace__/{k}/a").value, "1");
+}
+
 TEST_F(StrayKeysTest, FinalizingIsRefusedUntilTheKeysAreRenamed) {
   start_upgraded();
   ASSERT_EQ(put(1, "__keyspace__/{k}/a", "1").code, KvCode::ok);
