@@ -42,6 +42,7 @@ void CutRecorder::applied(uint32_t shard, const CommittedEntry& entry, const Ent
     for (const kv::Branch branch : {kv::Branch::then, kv::Branch::otherwise}) {
       for (const kv::KeyWrite& write : lock->writes_at(branch, cut.shard_time)) {
         auto& record = cut.locks[id].at(kv::index_of(branch))[std::string(write.key)];
+        record.reset();  // a shared commit may delete a key that an earlier member has put
         if (const auto& put = write.record) {
           record = {put->revision, put->expires_ms, put->lease, string_of(put->value)};
         }
