@@ -251,7 +251,11 @@ Async<Document> ClusterVerbs::finalize(const VerbRequest& request) {
   Failure failure = co_await check_all_upgraded();
   if (failure) co_return *failure;
   const uint32_t level = common_level(*state(), scheduler_->latest()->seen);
-  if (level >= kKeyspaceLevel && !topology_->hides_keyspace_keys()) {
+  // A node that hides the prefix only because it has just restarted must still check it.
+  const bool is_reserved = topology_->is_level_in_doubt
+                               ? topology_->control->cluster.next_level >= kKeyspaceLevel
+                               : topology_->hides_keyspace_keys();
+  if (level >= kKeyspaceLevel && !is_reserved) {
     failure = co_await check_reserved_prefix(shared_->routers[0].get(), request.deadline_ns);
     if (scope_.stopping()) co_return shutting_down();
     if (failure) co_return *failure;

@@ -78,6 +78,21 @@ TEST_F(StrayKeysTest, ARestartedNodeHidesThemUntilItHasConfirmedALowerLevel) {
   EXPECT_EQ(get(3, "__keyspace__/{k}/a").value, "1");
 }
 
+TEST_F(StrayKeysTest, FinalizingIsRefusedByALeaderWhoseLevelIsInDoubt) {
+  start_upgraded();
+  ASSERT_EQ(put(1, "__keyspace__/{k}/a", "1").code, KvCode::ok);
+  decree.readable = false;
+  servers[2]->kill();
+  servers[2]->node.identity.level = kKeyspaceLevel;
+  servers[2]->boot(1);
+  decree.lead(kControlGroup, 3);
+  world.run_for(10'000);
+  decree.readable = true;
+  EXPECT_GE(act("finalize").status, 400U);
+  world.run_for(3000);
+  EXPECT_EQ(get(3, "__keyspace__/{k}/a").value, "1");
+}
+
 TEST_F(StrayKeysTest, FinalizingIsRefusedUntilTheKeysAreRenamed) {
   start_upgraded();
   ASSERT_EQ(put(1, "__keyspace__/{k}/a", "1").code, KvCode::ok);
