@@ -3,6 +3,7 @@
 
 #include <deque>
 
+#include "grey/common/memory_budget.h"
 #include "grey/kv_folders.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
@@ -177,6 +178,26 @@ TEST_F(RangeScansTest, FoldersAreListedAsKeysBeforeTheUpgradeIsFinalized) {
   fill("a/", 5);
   EXPECT_EQ(list_level(100).keys, std::vector(keys.begin(), keys.begin() + 2));
   EXPECT_TRUE(pages.back().more);
+}
+
+TEST_F(RangeScansTest, FoldersAreListedAsKeysWhileTheClientGetsNoMemory) {
+  start(kFolderScanLevel);
+  fill("a/", 5, 1000);
+  const auto account = Ref<MemoryAccount>::adopt(
+      query_interface<ClientMemory>(servers[0]->kv.get())->open_account(servers[0]->loop()));
+  charge_caller_to(ranges.get(), account.get());
+  const ConnectionLoad blocked{.is_blocked = 1};
+  account->report(&blocked);
+  const uint64_t resume_ns = world.now_ns + 200'000'000;
+  world.at(resume_ns, [&account] {
+    const ConnectionLoad idle;
+    account->report(&idle);
+  });
+  EXPECT_EQ(list_level(100).keys, std::vector(keys.begin(), keys.begin() + 2));
+  EXPECT_TRUE(pages.back().more);
+  EXPECT_GE(world.now_ns, resume_ns) << "the page waits for its memory";
+  world.run_for(1000);
+  EXPECT_EQ(list_level(100).keys, std::vector<std::string>{"a/"});
 }
 
 TEST_F(RangeScansTest, FoldersNeedEveryShard) {
