@@ -347,6 +347,7 @@ bool KvPlugin::handle(uint32_t from, uint32_t loop, const BufferRef* payload,
 
 void KvPlugin::refresh() noexcept {
   gateway_.metrics()->refresh();
+  if (hot_storage_) hot_storage_->refresh_metrics();
   StorageStatistics statistics{};
   statistics.struct_size = sizeof(statistics);
   shared_.storage->statistics(&statistics);

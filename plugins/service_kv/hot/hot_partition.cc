@@ -96,7 +96,7 @@ bool HotPartition::can_hold(const WriteBatch& batch) const {
   if (!cost || !fits(shared_->limits, batch)) return false;
   if (*cost + (pending_ ? pending_->bytes() : 0) > kMaxHeldBytes) return false;
   const uint64_t added = *cost + (pending_ ? 0 : PendingWrites::kEmptyBytes);
-  return shared_->pending_bytes + added <= shared_->max_pending_bytes;
+  return shared_->usage.pending_bytes.get() + added <= shared_->max_pending_bytes;
 }
 
 Status HotPartition::try_write(const WriteBatch& batch) {
@@ -107,10 +107,10 @@ Status HotPartition::try_write(const WriteBatch& batch) {
     holds = can_hold(batch);
   }
   if (holds) {
-    if (pending_) shared_->pending_bytes -= pending_->bytes();
+    if (pending_) shared_->usage.pending_bytes.subtract(pending_->bytes());
     if (!pending_) pending_ = std::make_unique<PendingWrites>();
     pending_->add(batch);
-    shared_->pending_bytes += pending_->bytes();
+    shared_->usage.pending_bytes.add(pending_->bytes());
     pending_term_.store(batch.applied_term, std::memory_order_relaxed);
     pending_index_.store(batch.applied_index, std::memory_order_release);
   } else if (const Status status = write_engine(batch); !status.ok()) {
@@ -142,6 +142,7 @@ Status HotPartition::write_engine(const WriteBatch& batch) {
       cache.update(tag_of(write.key), text_of(write.key), value);
     }
   }
+  shared_->usage.cache_bytes.set(cache.bytes());
   return status;
 }
 
@@ -200,14 +201,17 @@ Status HotPartition::try_get(ByteView key, ValueSink* sink) {
   RecordCache& cache = shared_->cache;
   if ((pending_ && pending_->find(text_of(key), &value)) ||
       cache.find(tag_of(key), text_of(key), &value)) {
+    shared_->usage.hits.add(1);
     if (!value) return make_status(StatusCode::not_found);
     sink->value(view_of(*value));
     return ok_status();
   }
+  shared_->usage.misses.add(1);
   if (changes_in_flight_ != 0) return shared_->engine->try_get(number_, key, sink);
   CachingSink caching(&cache, tag_of(key), key, sink);
   const Status status = shared_->engine->try_get(number_, key, &caching);
   if (status.code == StatusCode::not_found) cache.insert(tag_of(key), text_of(key), std::nullopt);
+  shared_->usage.cache_bytes.set(cache.bytes());
   return status;
 }
 
@@ -302,7 +306,7 @@ Completion* HotPartition::track_change(Completion* done) {
 }
 
 void HotPartition::discard_pending() {
-  if (pending_) shared_->pending_bytes -= pending_->bytes();
+  if (pending_) shared_->usage.pending_bytes.subtract(pending_->bytes());
   pending_.reset();
   pending_index_.store(0, std::memory_order_release);
   write_back_status_ = unreported_fault_ = ok_status();

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <memory>
 
+#include "hot/hot_metrics.h"
 #include "hot/pending_writes.h"
 #include "runtime/scope.h"
 
@@ -20,7 +21,7 @@ struct HotResources {
   StorageLimits limits{};
   Scope scope;
   const uint64_t max_pending_bytes;
-  uint64_t pending_bytes = 0;
+  HotUsage usage;
   RecordCache cache;  // always equal to the engine
 };
 

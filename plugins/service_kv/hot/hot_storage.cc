@@ -25,6 +25,7 @@ class HotStorage::LoopPartitions {
       : shared_(loop, engine, bytes), failed_(failed) {}
 
   Scope* scope() { return &shared_.scope; }
+  const HotUsage* usage() const { return &shared_.usage; }
 
   HotPartition* find(uint32_t number) {
     assert(scope()->loop()->is_current() && "a partition is used on its own loop");
@@ -42,7 +43,7 @@ class HotStorage::LoopPartitions {
   }
 
   void schedule_write_back() {
-    if (shared_.pending_bytes != 0 && !is_scheduled_) scope()->spawn(write_back_periodically());
+    if (has_pending() && !is_scheduled_) scope()->spawn(write_back_periodically());
   }
 
   Async<> write_back_now(Status* result) {
@@ -60,9 +61,11 @@ class HotStorage::LoopPartitions {
   }
 
  private:
+  bool has_pending() const { return shared_.usage.pending_bytes.get() != 0; }
+
   Async<> write_back_periodically() {
     is_scheduled_ = true;
-    while (shared_.pending_bytes != 0) {
+    while (has_pending()) {
       const bool has_slept = co_await scope()->sleep(kWriteBackDelayNs);
       if (!has_slept) break;
       const Status status = co_await write_back(kWriteBackPauseNs, 0);
@@ -105,10 +108,14 @@ class HotStorage::LoopPartitions {
 
 HotStorage::HotStorage(Host* host, Storage* engine, uint64_t max_bytes, LoopOf loop_of,
                        Failed failed)
-    : engine_(engine), loop_of_(std::move(loop_of)), failed_(std::move(failed)) {
+    : engine_(engine),
+      loop_of_(std::move(loop_of)),
+      failed_(std::move(failed)),
+      metrics_(host->meter()) {
   const uint64_t share = max_bytes / host->loop_count();
   for (uint32_t i = 0; i < host->loop_count(); ++i) {
     loops_.push_back(std::make_unique<LoopPartitions>(host->loop(i), engine, share, &failed_));
+    metrics_.add_loop(loops_.back()->usage());
   }
 }
 

@@ -9,6 +9,7 @@
 #include "grey/glue/ref.h"
 #include "grey/host.h"
 #include "grey/storage.h"
+#include "hot/hot_metrics.h"
 #include "runtime/async.h"
 
 namespace grey::kv {
@@ -29,6 +30,7 @@ class HotStorage final : public Implements<Storage> {
 
   // After the last write. What the engine does not take now is replayed from the log.
   Async<> stop(Loop* home);
+  void refresh_metrics() { metrics_.refresh(); }
 
   Object* query(const char* interface_id) noexcept override;
   Status open_partition(uint32_t partition, PartitionState* state) noexcept override;
@@ -64,6 +66,7 @@ class HotStorage final : public Implements<Storage> {
   const LoopOf loop_of_;
   const Failed failed_;
   std::vector<std::unique_ptr<LoopPartitions>> loops_;
+  HotMetrics metrics_;
 };
 
 }  // namespace grey::kv

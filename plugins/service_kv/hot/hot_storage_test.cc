@@ -96,6 +96,26 @@ TEST_F(HotStorageTest, WritesAndReadsAHotRecordOnce) {
   EXPECT_EQ(engine.gets, 1);
 }
 
+TEST_F(HotStorageTest, ReportsItsMemoryHitsAndMisses) {
+  const auto metric = [this](const std::string& name) {
+    hot->refresh_metrics();
+    return node.host->metrics.at("grey_kv_hot_" + name + "{}");
+  };
+  put("key", std::string(1'000, 'v'));
+  get(hot.get(), "key");
+  EXPECT_GT(metric("pending_bytes"), 1'000);
+  EXPECT_EQ(metric("cache_bytes"), 0);
+  flush();
+  EXPECT_EQ(metric("pending_bytes"), 0);
+  for (int i = 0; i < 3; ++i) get(hot.get(), "key");
+  EXPECT_EQ(metric("hits_total"), 3);
+  EXPECT_EQ(metric("misses_total"), 1);
+  EXPECT_GT(metric("cache_bytes"), 1'000);
+  erase("key");
+  flush();
+  EXPECT_LT(metric("cache_bytes"), 1'000);
+}
+
 TEST_F(HotStorageTest, ErasesOnlyALockThatTheEngineHas) {
   const std::string lock = lock_piece_key({}, 0);
   put(lock, "held");
