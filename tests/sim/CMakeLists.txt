@@ -27,7 +27,8 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   split/repeated_writes.cc split/split_checker.cc split/split_faults.cc split/split_operator.cc run_report.cc rolling_restart.cc
   keyspace/keyspace_call.cc keyspace/keyspace_model.cc keyspace/keyspace_truth.cc keyspace/keyspace_watcher.cc
   keyspace/keyspace_workload.cc keyspace/keyspace_restorer.cc keyspace/history_checker.cc combined/upgrade_operator.cc
-  keyspace/keyspace_candidate.cc keyspace/keyspace_lister.cc keyspace/lease_limit_client.cc keyspace/range_deleter.cc)
+  keyspace/keyspace_candidate.cc keyspace/keyspace_lister.cc keyspace/lease_limit_client.cc keyspace/range_deleter.cc
+  focused_faults.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
   PRIVATE grey_commit greyd_levels greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
@@ -119,8 +120,6 @@ grey_add_mutant_test(compares_no_names
   --seeds 1..1000 --nodes both --tls --expect "though its certificate")
 grey_add_mutant_test(mints_twice
   --seeds 1..1000 --nodes both --target kv --clients keys --expect "no cluster was formed")
-grey_add_mutant_test(trusts_old_targets
-  --seeds 995..2999 --nodes both --target kv --clients keys --expect "went back to an older one")
 grey_add_mutant_test(opens_by_target
   --seeds 1..2000 --nodes both --target kv --clients keys --expect "is opened"
   --expect "does not settle" --expect "not live")
@@ -137,8 +136,6 @@ grey_add_mutant_test(expels_needed_nodes
 grey_add_mutant_test(reorders_pipelines
   --seeds 1..1000 --nodes both --target kv --clients keys --scenario fixed
   --expect "pipeline out of order")
-grey_add_mutant_test(repeats_stranded_writes
-  --seeds 1..1000 --nodes both --target kv --clients keys --expect "not linearizable")
 foreach(mutant never_relays ignores_slow_disks)
   grey_add_mutant_test(${mutant}
     --seeds 1..100 --nodes both --target kv --clients keys --scenario fixed --expect "not live")
@@ -156,7 +153,7 @@ foreach(mutant shared_locks_let_writes_pass read_without_second_look forget_at_o
   grey_add_txn_mutant_test(${mutant} both leases "not serializable")
 endforeach()
 foreach(mutant members_miss_earlier_writes aborted_member_writes batch_repeats_serials batch_forgets_sessions
-    batch_commits_unstaged member_in_doubt_runs_again)
+    member_in_doubt_runs_again)
   grey_add_txn_mutant_test(${mutant} both general "not serializable")
 endforeach()
 foreach(mutant members_share_a_revision revisions_precede_the_hold)
@@ -180,10 +177,8 @@ foreach(mutant token_too_high refused_batch_is_skipped listing_skips_changes tri
     snapshot_without_history sweep_without_event overwrite_without_expiry)
   grey_add_watch_mutant_test(${mutant} "missed")
 endforeach()
-foreach(mutant joint_poll_skips_parts joint_poll_ignores_engine)
-  grey_add_mutant_test(${mutant}
-    --seeds 1..1000 --nodes both --target kv --clients watch --expect "missed" --expect "behind_ms")
-endforeach()
+grey_add_mutant_test(joint_poll_skips_parts
+  --seeds 1..1000 --nodes both --target kv --clients watch --expect "missed" --expect "behind_ms")
 foreach(mutant stamp_counts_outage sweep_ignores_keep_alives)
   grey_add_watch_mutant_test(${mutant} "ended early")
 endforeach()
@@ -210,7 +205,6 @@ grey_add_combined_mutant_test(ttl_starts_at_prepare "started before its write")
 foreach(mutant expired_key_hides_folder folders_pass_unread_shard folders_repeat)
   grey_add_combined_mutant_test(${mutant} "a listing of folders")
 endforeach()
-grey_add_combined_mutant_test(sweep_lists_locked_keys "sweeps keep listing")
 grey_add_combined_mutant_test(revoke_needs_coordinator "left unfinished")
 foreach(mutant journal_omits_touches increment_omits_locks ages_leased_keys journal_skips_when_full)
   grey_add_combined_mutant_test(${mutant} "restore point differs")
@@ -222,7 +216,6 @@ grey_add_combined_mutant_test(recalls_no_results "returns no sum")
 grey_add_combined_mutant_test(keyspace_lacks_old_versions "the model has another result")
 grey_add_combined_mutant_test(keyspace_hides_own_writes "the model has another result")
 grey_add_combined_mutant_test(keyspace_expires_silently "miscounts its keys")
-grey_add_combined_mutant_test(keyspace_ignores_recovery "uses the revision" --scenario recovery)
 grey_add_combined_mutant_test(keyspace_split_drops_history "keyspace" --splits always)
 grey_add_combined_mutant_test(keyspace_index_keeps_keys "key index")
 grey_add_combined_mutant_test(keyspace_outgrows_limit "exceeds its limit after a write")
@@ -256,18 +249,35 @@ grey_add_split_mutant_test(commits_early 1 watch "committed too early")
 grey_add_split_mutant_test(applies_after_seal 4 watch "two groups serve a slot")
 grey_add_split_mutant_test(foretells_behind_seal 1 keys "pipeline out of order" "not linearizable")
 grey_add_split_mutant_test(journal_omits_erases 1 watch "a child differs")
-grey_add_split_mutant_test(skips_page 1 watch "a child differs")
 grey_add_split_mutant_test(restarts_revisions 1 watch "a revision falls")
 grey_add_split_mutant_test(forgets_sessions 1 watch "written twice")
 grey_add_split_mutant_test(reorders_writes 21 watch "pipeline out of order")
 grey_add_split_mutant_test(seals_despite_locks 1 txn "sealed with an open transaction")
-grey_add_split_mutant_test(revoke_omits_sibling 33 watch "outlives the revoke")
 grey_add_split_mutant_test(watch_forks_early 1 watch "missed")
 grey_add_split_mutant_test(forgets_areas 1 watch "missed" "compacted although")
 grey_add_sim_test(sim_smoke_splits greysim --seeds 21..32 --nodes both --target kv --clients combined
   --splits always --require-mark "split: sim: a child" --require-mark "split: sim: a write"
   --require-mark "split: several pages")
 grey_test_needs(sim_smoke_splits api_resp)
+
+# A scripted focus passes without a bug, and finds its mutant with one of the remaining arguments.
+function(grey_add_focus_tests focus nodes clients mutant)
+  list(TRANSFORM ARGN PREPEND "--expect;")
+  set(flags --nodes ${nodes} --target kv --clients ${clients} --focus ${focus} --splits any)
+  grey_add_sim_test(sim_focus_${focus} greysim --seeds 1..2 ${flags} --require-mark "sim: focus: ${focus}")
+  grey_add_mutant_test(${mutant} --seeds 1..20 ${flags} ${ARGN})
+  grey_test_needs(sim_focus_${focus} api_resp)
+  grey_test_needs(sim_finds_${mutant} api_resp)
+endfunction()
+grey_add_focus_tests(stages 5 txn batch_commits_unstaged "not serializable")
+grey_add_focus_tests(stranded 3 watch repeats_stranded_writes "not linearizable")
+grey_add_focus_tests(polls 3 watch joint_poll_ignores_engine "missed" "behind_ms")
+grey_add_focus_tests(sweeps 3 watch sweep_lists_locked_keys "sweeps keep listing")
+grey_add_focus_tests(pages both watch split_skips_page "a child differs")
+grey_add_focus_tests(revokes 3 watch split_revoke_omits_sibling "outlives the revoke")
+grey_add_focus_tests(targets 5 watch trusts_old_targets "went back to an older one")
+grey_add_focus_tests(losses 3 combined keyspace_ignores_recovery "uses the revision" "a stale result")
+grey_label_tests(extended sim_focus_losses)
 
 # The same seed gives the same run to the last byte, also with the plugins as shipped.
 grey_add_sim_test(sim_determinism ${Python3_EXECUTABLE}

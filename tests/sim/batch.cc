@@ -112,7 +112,8 @@ struct Totals {
     std::vector<std::string> missing = coverage.missing();
     std::erase_if(missing, [](const std::string& name) {  // the default clients cannot reach these
       return name.starts_with("sim: combined:") || name.starts_with("sim: watch: all shards") ||
-             name.starts_with("keyspace:") || name.starts_with("sim: keyspace:");
+             name.starts_with("keyspace:") || name.starts_with("sim: keyspace:") ||
+             name.starts_with("sim: focus:");
     });
     for (const auto& [name, count] : faults) {
       if (count == 0) missing.push_back("the fault \"" + name + "\"");

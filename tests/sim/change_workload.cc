@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "focused_faults.h"
 #include "sim_variety.h"
 
 namespace grey::sim {
@@ -53,6 +54,34 @@ void ChangeWorkload::add_lease() {
     if (recent_leases_.size() > kRecentLeases) recent_leases_.pop_front();
     cluster_->after_ms(random_.below(random_.chance(50) ? 1'000 : 6'000),
                        [this, lease] { leases_->release(lease); });
+  });
+}
+
+std::string ChangeWorkload::attach_new_key(const LeaseId& lease) {
+  const std::string number = std::to_string(++values_);
+  TxnCall call;
+  call.then = {{KvTxnVerb::put, "leased/" + number, "#" + number, 0, 0, lease}};
+  send(call, lease);
+  return call.then.front().key;
+}
+
+void ChangeWorkload::add_lease_with_keys() {
+  leases_->grant(2 * kMinLeaseTtlMs, "", [this](const LeasePtr& lease) {
+    if (!lease) return;
+    for (int i = 0; i < 6; ++i) attach_new_key(lease->id);
+    cluster_->after_ms(random_.between(1'000, 5'000), [this, lease] { leases_->release(lease); });
+  });
+}
+
+void ChangeWorkload::end_lease_under_lock() {
+  leases_->grant(kMinLeaseTtlMs, "", [this](const LeasePtr& lease) {
+    if (!lease) return;
+    const std::string key = attach_new_key(lease->id);
+    // The first written key selects the home shard, and the other key is locked.
+    TxnCall call;
+    call.then = {{KvTxnVerb::erase, kUncommittedPrefix + key}, {KvTxnVerb::erase, key}};
+    cluster_->after_ms(100, [this, call] { send(call, kNoLease); });
+    cluster_->after_ms(200, [this, lease] { leases_->release(lease); });
   });
 }
 

@@ -24,6 +24,10 @@ class ChangeWorkload {
   void write();
   // Grants a lease for later writes, and releases it after a while.
   void add_lease();
+  // Likewise, but the lease gets keys of its own, which stay attached until it ends.
+  void add_lease_with_keys();
+  // Releases a new lease while a transaction locks its key; see kUncommittedPrefix.
+  void end_lease_under_lock();
   WatchScope choose_scope();
   // Fails the run if a value is stored with another lease or a shorter TTL than its writer gave.
   void check_lifetime(const KeyUpdate& update);
@@ -34,6 +38,7 @@ class ChangeWorkload {
     uint64_t ttl_ms;
   };
 
+  std::string attach_new_key(const LeaseId& lease);
   std::string choose_key();
   TxnCall::Operation choose_put(const std::string& key, const LeaseId& lease);
   TxnCall::Operation choose_operation(const std::string& key, const LeaseId& lease);

@@ -1,7 +1,11 @@
-// Counts what a node's plugins send to other nodes.
+// Counts what a node's plugins send to other nodes, and lets a fault edit it.
 #ifndef GREY_TESTS_SIM_COUNTING_PEERS_H_
 #define GREY_TESTS_SIM_COUNTING_PEERS_H_
 
+#include <functional>
+#include <string>
+
+#include "grey/glue/bytes.h"
 #include "grey/glue/plugin.h"
 #include "grey/peers.h"
 #include "peers/frame.h"
@@ -15,8 +19,21 @@ class CountingPeers final : public InterfaceOf<Peers> {
   uint64_t messages() const { return messages_; }
   uint64_t bytes() const { return bytes_; }  // with frame headers
 
+  // If set, called before the service sends a message. A message that it leaves empty is lost.
+  std::function<void(uint32_t to, std::string* message)> edit_service_message;
+
   Status send(uint32_t number, uint32_t channel, uint32_t route, const ByteView* parts,
               uint32_t count) noexcept override {
+    std::string message;
+    ByteView edited{nullptr, 0};
+    if (edit_service_message && channel == kChannelService) {
+      for (uint32_t i = 0; i < count; ++i) message.append(text_of(parts[i]));
+      edit_service_message(number, &message);
+      if (message.empty()) return ok_status();
+      edited = view_of(message);
+      parts = &edited;
+      count = 1;
+    }
     const Status status = real_->send(number, channel, route, parts, count);
     if (!status.ok()) return status;
     ++messages_;

@@ -9,6 +9,7 @@
 #include "batch.h"
 #include "commit/commit.h"
 #include "plugin_plan.h"
+#include "sim_variety.h"
 #include "traffic.h"
 
 namespace {
@@ -34,7 +35,8 @@ constexpr char kUsage[] =
     "                   watches, leases and locks, in short runs) or combined (those with\n"
     "                   Redis clients, transactions, backups and token changes)\n"
     "  --focus          with --clients txn: general (all faults), leases, puts, outages or any\n"
-    "                   (default: by seed)\n"
+    "                   (default: by seed). Scripted faults: stages (txn clients), losses\n"
+    "                   (combined), stranded, polls, sweeps, pages, revokes or targets (watch)\n"
     "  --splits         whether the kv target splits shards: never, always or any (default:\n"
     "                   by seed)\n"
     "  --tls            use TLS between nodes; also inject certificate and date faults\n"
@@ -153,6 +155,20 @@ bool parse_flag(const std::string& name, CommandLine* line) {
   return false;
 }
 
+bool check_focus(CommandLine* line) {
+  using grey::sim::Clients;
+  using grey::sim::TxnFocus;
+  const grey::sim::SimOptions& options = line->options;
+  if (!grey::sim::has_scripted_focus(options)) return true;
+  Clients needed = Clients::watch;
+  if (options.focus == TxnFocus::stages) needed = Clients::txn;
+  if (options.focus == TxnFocus::losses) needed = Clients::combined;
+  if (options.target == grey::sim::Target::kv && options.clients == needed) return true;
+  line->problem = std::string("greysim: this --focus needs --target kv --clients ") +
+                  grey::sim::kClientsNames[static_cast<size_t>(needed)] + "\n";
+  return false;
+}
+
 bool parse(int count, char** arguments, CommandLine* line) {
   line->batch.program = arguments[0];
   for (int i = 1; i < count; ++i) {
@@ -162,7 +178,7 @@ bool parse(int count, char** arguments, CommandLine* line) {
   }
   // The small limits that seeds choose would refuse writes.
   if (line->options.scenario == grey::sim::Scenario::rolling) line->options.varies_plugins = false;
-  return true;
+  return check_focus(line);
 }
 
 }  // namespace

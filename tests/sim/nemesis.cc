@@ -30,7 +30,8 @@ Nemesis::Nemesis(SimCluster* cluster)
   for (const Kind& kind : kinds()) {
     if (applies(kind.cause)) counts_[kind.name] = 0;
   }
-  while (allowed_.size() < 2) {
+  if (has_scripted_focus(cluster->options())) focused_.emplace(cluster);
+  while (!focused_ && allowed_.size() < 2) {
     allowed_.clear();
     for (const Kind& kind : kinds()) {
       if (!applies(kind.cause)) continue;
@@ -55,6 +56,7 @@ uint64_t Nemesis::total() const {
 }
 
 void Nemesis::start(std::function<bool()> starving) {
+  if (focused_) return focused_->start();
   starving_ = std::move(starving);
   // Before other commands shrink the cluster until every outage stops the control group too.
   if (careless_ && random_.chance(50)) later(500, 2000, [this] { long_outage(); });
@@ -103,6 +105,7 @@ void Nemesis::heal() {
   if (std::exchange(healed_, true)) return;
   testkit::SimWorld& world = cluster_->world();
   world.trace().line(world.now_ns(), "all faults end");
+  if (focused_) focused_->stop();
   dismiss_operator();
   cluster_->network().unblock_all();
   cluster_->network().clear_extra_delays();

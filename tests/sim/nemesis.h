@@ -12,6 +12,7 @@
 
 #include "careless_operator.h"
 #include "cluster_operator.h"
+#include "focused_faults.h"
 #include "membership_control.h"
 #include "sim_cluster.h"
 
@@ -118,6 +119,7 @@ class Nemesis {
   MembershipControl membership_;              // of register groups
   ClusterOperator operator_;                  // of the kv target
   std::optional<CarelessOperator> careless_;  // replaces operator_ in its scenario
+  std::optional<FocusedFaults> focused_;      // replaces the random faults
   std::vector<Kind> allowed_;
   std::map<std::string, uint64_t> counts_;
   std::map<uint32_t, Rotten> rotten_;

@@ -16,12 +16,14 @@ RecoveryOperator::RecoveryOperator(SimCluster* cluster, LedgerClient* ledger)
 void RecoveryOperator::start() {
   choose_victims();
   // While the survivors are cut off, the victims acknowledge writes that recovery cannot find.
-  const bool isolate = random_.chance(50);
+  const bool must_lose = cluster_->options().focus == TxnFocus::losses;
+  const bool isolate = must_lose || random_.chance(50);
   for (uint32_t machine = 1; isolate && machine <= cluster_->size(); ++machine) {
     if (lost_.contains(machine)) continue;
     for (const uint32_t victim : lost_) cluster_->network().block(victim, machine);
   }
-  cluster_->after_ms(isolate ? random_.below(6000) : 0, [this] {
+  const uint64_t least_ms = must_lose ? 4000 : 0;
+  cluster_->after_ms(isolate ? least_ms + random_.below(6000 - least_ms) : 0, [this] {
     add_stranded_members();
     keep_one_survivor();
     for (uint32_t machine = 1; machine <= cluster_->size(); ++machine) {

@@ -106,7 +106,7 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
   if (truncates_logs(options_) && options_.storage.empty()) {
     durable_engine_ = std::make_unique<DurableEngine>(process_, &engine_disk_->flushed);
     if (has_short_pages(options_)) durable_engine_->view_page_keys = 2;
-    if (has_short_copy_pages(options_.seed)) {
+    if (has_short_copy_pages(options_)) {
       durable_engine_->copy_page_keys = deletes_large_range(options_) ? 1'000 : 4;
     }
     for (uint32_t group = 1; group <= kShards && splits_by_size(options_); ++group) {

@@ -99,7 +99,7 @@ class SimDaemon final : private PeerObserver {
   void on_service(std::function<void(Loop*, KvService*)> function);
 
   const EngineOperations& engine_operations() const { return misreading_storage_->operations(); }
-  const CountingPeers& sent() const { return *counting_peers_; }
+  CountingPeers& sent() const { return *counting_peers_; }
   Storage* storage() { return storage_.get(); }
   testkit::SimProcess* process() { return process_; }
   Net* net() { return net_; }  // for clients on this machine

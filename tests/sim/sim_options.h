@@ -36,15 +36,27 @@ enum class Clients {
 };
 inline constexpr const char* kClientsNames[] = {"mixed", "keys", "txn", "watch", "combined"};
 
-// What a run with only transactions concentrates on. Only `general` has the nemesis's faults.
+// What a run concentrates on. Only `general` has the nemesis's faults.
 enum class TxnFocus {
   by_seed,
   general,
   leases,   // keys expire under the locks of delayed coordinators
   puts,     // plain puts reach a new leader that has not applied its predecessor's locks
   outages,  // a coordinator is cut off after its commit, until the decision is erased
+  // The rest are scripted; see README.md. `stages` needs `--clients txn`, `losses` needs
+  // `combined`, and the others need `watch`.
+  stages,
+  stranded,
+  polls,
+  sweeps,
+  pages,
+  revokes,
+  targets,
+  losses,
 };
-inline constexpr const char* kTxnFocusNames[] = {"any", "general", "leases", "puts", "outages"};
+inline constexpr const char* kTxnFocusNames[] = {
+    "any",   "general", "leases", "puts",    "outages", "stages", "stranded",
+    "polls", "sweeps",  "pages",  "revokes", "targets", "losses"};
 
 // Whether the kv target splits shards.
 enum class Splitting { by_seed, never, always };

@@ -119,9 +119,7 @@ class Run {
     result.held_back = nemesis_.held_back();
     result.faults = nemesis_.counts();
     result.marks = mark_counts();
-    if (!failure.empty() && !options_.trace) {
-      print_story(cluster_.world().trace());
-    }
+    if (!failure.empty() && !options_.trace) print_story(cluster_.world().trace());
     current_trace = nullptr;
     return result;
   }
@@ -138,6 +136,8 @@ class Run {
     if (failure.empty()) failure = workload_.check_histories();
     return failure;
   }
+
+  uint64_t in(uint64_t delay_ns) { return cluster_.world().now_ns() + delay_ns; }
 
   // Advances until `done` holds or the time is over; "" or what the judge says.
   template <typename Done>
@@ -204,7 +204,6 @@ class Run {
 
   // The safety and liveness phases without the other clients.
   std::string run_transactions() {
-    const auto in = [this](uint64_t delay_ns) { return cluster_.world().now_ns() + delay_ns; };
     const auto never = [] { return false; };
     txns_->start();
     txns_->faults().start(never);
@@ -225,7 +224,8 @@ class Run {
     verdict = audit_transactions();
     if (verdict.empty()) verdict = settle();
     if (verdict.empty()) verdict = let_expire();
-    return verdict.empty() ? compare_engines() : verdict;
+    if (verdict.empty()) verdict = compare_engines();
+    return verdict.empty() ? await([this] { return txns_->find_late_leftovers(); }) : verdict;
   }
 
   // Of the transaction clients, only the faults take part, unless the seed combines them.
@@ -264,8 +264,7 @@ class Run {
   std::string compare_engines() {
     std::string first = cluster_.compare_states();
     if (!first.starts_with("replicas differ")) return first;
-    const uint64_t until_ns = cluster_.world().now_ns() + kSecondNs;
-    const std::string verdict = advance(until_ns, [] { return false; });
+    const std::string verdict = advance(in(kSecondNs), [] { return false; });
     return verdict.empty() ? cluster_.compare_states() : verdict;
   }
 
@@ -326,7 +325,6 @@ class Run {
   // Recovery may lose writes, so only the ledger spans it. The other clients end their histories
   // before it, and use new keys afterwards.
   std::string lose_majority() {
-    const auto in = [this](uint64_t delay_ns) { return cluster_.world().now_ns() + delay_ns; };
     const auto recovered = [this] { return kv_->recovery.pending().empty(); };
     workload_.stopped = true;
     kv_->pipelines.stop();
@@ -432,9 +430,7 @@ class Run {
     const uint64_t now_ns = cluster_.world().now_ns();
     std::string verdict = advance(now_ns + 2 * ttl_ms * kMillisecondNs, [] { return false; });
     // Leadership may just be returning to a node whose disk was slow.
-    if (verdict.empty()) {
-      verdict = advance(cluster_.world().now_ns() + kSecondNs, [this] { return at_rest(); });
-    }
+    if (verdict.empty()) verdict = advance(in(kSecondNs), [this] { return at_rest(); });
     const std::string unrest = cluster_.unrest();
     return verdict.empty() && !unrest.empty() ? "not at rest: " + unrest : verdict;
   }

@@ -91,7 +91,8 @@ uint64_t first_slowness(uint64_t seed, uint32_t number) {
 }
 
 bool truncates_logs(const SimOptions& options) {
-  return options.target == Target::kv && options.varies_plugins && has(options.seed, 15, 70);
+  return options.target == Target::kv && options.varies_plugins &&
+         (options.focus == TxnFocus::pages || has(options.seed, 15, 70));
 }
 
 bool has_watch_clients(const SimOptions& options) {
@@ -105,12 +106,14 @@ bool has_dense_watches(const SimOptions& options) {
 }
 
 bool combines(const SimOptions& options, Feature feature) {
+  if (options.focus == TxnFocus::losses) return feature == Feature::keyspaces;
   return options.clients == Clients::combined &&
          has(options.seed, 43 + static_cast<uint64_t>(feature), 70);
 }
 
 bool upgrades(const SimOptions& options) {
-  return options.clients == Clients::combined && has(options.seed, 63, 30);
+  return options.clients == Clients::combined && !has_scripted_focus(options) &&
+         has(options.seed, 63, 30);
 }
 
 bool restores_keyspaces(uint64_t seed) {
@@ -146,11 +149,14 @@ uint64_t largest_keyspace_history(const SimOptions& options) {
 bool splits_shards(const SimOptions& options) {
   if (options.target != Target::kv || options.consensus) return false;
   if (options.splitting != Splitting::by_seed) return options.splitting == Splitting::always;
+  if (has_scripted_focus(options))
+    return options.focus == TxnFocus::pages || options.focus == TxnFocus::revokes;
   return options.varies_plugins &&
          has(options.seed, 57, options.clients == Clients::combined ? 85 : 25);
 }
 
 uint64_t split_head_start_ns(const SimOptions& options) {
+  if (has_scripted_focus(options)) return 0;
   return splits_shards(options) && has(options.seed, 60, 60) ? 3'000'000'000 : 0;
 }
 
@@ -158,8 +164,8 @@ bool splits_by_size(const SimOptions& options) {
   return splits_shards(options) && has(options.seed, 59, 20);
 }
 
-bool has_short_copy_pages(uint64_t seed) {
-  return has(seed, 58, 50);
+bool has_short_copy_pages(const SimOptions& options) {
+  return options.focus == TxnFocus::pages || has(options.seed, 58, 50);
 }
 
 bool stalls_a_child(uint64_t seed) {
@@ -202,6 +208,9 @@ Scenario scenario_of(const SimOptions& options) {
   if (!can_reconfigure(options)) return Scenario::fixed;
   const Scenario recovery =
       options.consensus_traits.recovers ? Scenario::recovery : Scenario::careful;
+  if (options.focus == TxnFocus::losses) return recovery;
+  if (options.focus == TxnFocus::targets) return Scenario::careful;
+  if (has_scripted_focus(options)) return Scenario::fixed;
   // Runs that change the membership cost several times as much.
   if (has_dense_watches(options)) {
     if (has(options.seed, 40, 70)) return Scenario::fixed;
@@ -212,8 +221,12 @@ Scenario scenario_of(const SimOptions& options) {
   return has(options.seed, 31, 45) ? recovery : Scenario::careful;
 }
 
+bool has_scripted_focus(const SimOptions& options) {
+  return options.focus >= TxnFocus::stages;
+}
+
 TxnFocus focus_of(const SimOptions& options) {
-  if (options.clients != Clients::txn) return TxnFocus::general;
+  if (options.clients != Clients::txn || has_scripted_focus(options)) return TxnFocus::general;
   if (options.focus != TxnFocus::by_seed) return options.focus;
   if (has(options.seed, 32, 70)) return TxnFocus::general;
   if (has(options.seed, 33, 40)) return TxnFocus::leases;

@@ -68,7 +68,7 @@ uint64_t split_head_start_ns(const SimOptions& options);
 bool splits_by_size(const SimOptions& options);
 inline constexpr uint64_t kSmallestSplitSize = 64 << 10;
 // Whether the durable engine makes the copy of a split take many pages.
-bool has_short_copy_pages(uint64_t seed);
+bool has_short_copy_pages(const SimOptions& options);
 // Whether the engines stall a child for about as long as its sealed parent waits.
 bool stalls_a_child(uint64_t seed);
 // Whether watchers can fall behind the history within seconds.
@@ -89,6 +89,8 @@ uint32_t replication_factor(const SimOptions& options);
 // Never `by_seed`.
 Scenario scenario_of(const SimOptions& options);
 TxnFocus focus_of(const SimOptions& options);
+// Whether `--focus` replaces the random faults with a script. focus_of() is then `general`.
+bool has_scripted_focus(const SimOptions& options);
 // Machines that start outside the cluster, unless the scenario is `fixed`.
 inline constexpr uint32_t kNewcomers = 2;
 

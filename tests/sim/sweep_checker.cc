@@ -32,7 +32,10 @@ bool SweepChecker::Listings::add(std::optional<kv::TxnId> lock) {
 }
 
 std::string SweepChecker::check(const CommittedEntry& entry, const ShardReplay& replay) {
-  if (std::exchange(term_, entry.term) != entry.term) listed_.clear();
+  if (std::exchange(term_, entry.term) != entry.term) {
+    listed_.clear();
+    listed_without_keys_.clear();
+  }
   const ByteView command = view_of(entry.payload);
   if (kv::has_type(command, kv::CommandType::lease)) note_revokes(command, replay);
   return kv::has_type(command, kv::CommandType::sweep) ? check_sweep(command, replay) : "";
@@ -63,6 +66,11 @@ std::string SweepChecker::check_sweep(ByteView command, const ShardReplay& repla
     }
     const auto lease = replay.lease(item.lease);
     if (!lease || lease->timer != item.expires) continue;
+    if (item.kind == kv::DueKind::attachment) listed_without_keys_.erase(item.lease);
+    if (item.kind == kv::DueKind::ended_lease && item.expires <= replay.time() &&
+        ++listed_without_keys_[item.lease] > kMaxListings) {
+      return "not live: sweeps keep listing lease " + hex_of(item.lease) + " without its keys";
+    }
     const auto revoked = revoked_at_.extract(item.lease);
     if (revoked && item.expires > revoked.mapped() + kMaxRevokeDelayMs) {
       return "not live: the revoke of lease " + hex_of(item.lease) + " was left unfinished";

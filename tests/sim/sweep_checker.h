@@ -32,6 +32,8 @@ class SweepChecker {
   uint64_t term_ = 0;
   // How often this term's sweeps have listed a key, with its expiry or its lease.
   std::map<std::tuple<std::string, uint64_t, LeaseId>, Listings> listed_;
+  // How often they have listed an ended lease since they last listed one of its keys.
+  std::map<LeaseId, uint32_t> listed_without_keys_;
   std::map<LeaseId, uint64_t> revoked_at_;  // in shard time, until a sweep meets it
 };
 

@@ -1,5 +1,7 @@
 #include "txn_clients.h"
 
+#include <utility>
+
 #include "serializability.h"
 #include "sim_variety.h"
 
@@ -84,6 +86,13 @@ std::string TxnClients::wind_up() {
   if (!bank.audited()) bank.audit();
   if (!lists.audited()) lists.audit();
   return "no atomic read succeeds";
+}
+
+std::string TxnClients::find_late_leftovers() {
+  if (!std::exchange(searches_again_, true)) observer_.forget_inspections();
+  if (observer_.engines_are_clean()) return "";
+  observer_.inspect_engines();
+  return "a lock or a decision is left";
 }
 
 void TxnClients::check_history() {

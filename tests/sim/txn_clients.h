@@ -32,6 +32,9 @@ class TxnClients {
   // After stop(), advances the final reads and the search for leftover locks and decisions.
   // Returns what is still missing, or "".
   std::string wind_up();
+  // Repeats that search, until it returns "". For an idle cluster, because wind_up() cannot see
+  // the writes that the service has not passed to the engine yet.
+  std::string find_late_leftovers();
   // Fails the run if the history has an anomaly.
   void check_history();
 
@@ -54,6 +57,7 @@ class TxnClients {
   TxnObserver observer_;
   std::deque<Workloads> workloads_;  // the last is current; the others may still get responses
   bool stopped_ = false;
+  bool searches_again_ = false;
   bool may_lose_writes_ = false;
 };
 

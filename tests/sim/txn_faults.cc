@@ -40,6 +40,7 @@ TxnFaults::TxnFaults(SimCluster* cluster)
 }
 
 void TxnFaults::start(std::function<bool()> starving) {
+  if (has_scripted_focus(cluster_->options())) return;
   starving_ = std::move(starving);
   stopped_ = false;
   const bool general = focus_ == TxnFocus::general;

@@ -26,6 +26,7 @@ class TxnObserver {
   void inspect_engines();
   // Whether an inspection of each shard has found none.
   bool engines_are_clean() const;
+  void forget_inspections() { clean_groups_.clear(); }
 
  private:
   void applying(uint32_t machine, uint32_t group, const CommittedEntry& entry);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "focused_faults.h"
 #include "grey/glue/mark.h"
 #include "prefix_listing.h"
 #include "sim_variety.h"
@@ -36,6 +37,11 @@ WatchClients::WatchClients(SimCluster* cluster, ChangeObserver* truth)
   for (uint32_t number = 1; number <= watchers; ++number) {
     watchers_.emplace_back(cluster, truth_, number, [this] { return workload_.choose_scope(); });
   }
+  // Three for each area, so that every node polls for several areas.
+  for (uint32_t i = 0; cluster->options().focus == TxnFocus::polls && i < 3 * kQuietAreas; ++i) {
+    const auto scope = [i] { return WatchScope{quiet_key(i % kQuietAreas), false, true}; };
+    watchers_.emplace_back(cluster, truth_, watchers + 1 + i, scope).settle_down();
+  }
   for (uint32_t i = 0; i < kContenders; ++i) contenders_.emplace_back(cluster, &sender_, &leases_);
   if (combines(cluster->options(), Feature::redis)) redis_.emplace(cluster, truth_);
   if (combines(cluster->options(), Feature::tokens)) tokens_.emplace(cluster);
@@ -57,6 +63,9 @@ void WatchClients::start() {
   const uint64_t slowdown = has_dense_watches(cluster_->options()) ? 1 : kMixedSlowdown;
   repeat(slowdown * random_.between(12'000, 50'000), [this] { workload_.write(); });
   repeat(slowdown * 500'000, [this] { workload_.add_lease(); });
+  const TxnFocus focus = cluster_->options().focus;
+  if (focus == TxnFocus::sweeps) repeat(700'000, [this] { workload_.end_lease_under_lock(); });
+  if (focus == TxnFocus::revokes) repeat(150'000, [this] { workload_.add_lease_with_keys(); });
   if (redis_) repeat(random_.between(30'000, 120'000), [this] { redis_->step(); });
   if (tokens_) tokens_->start();
   if (folders_) repeat(300'000, [this] { folders_->step(); });
@@ -97,7 +106,7 @@ void WatchClients::stop() {
 }
 
 void WatchClients::plan_outage(uint64_t length_ns) {
-  if (!random_.chance(30)) return;
+  if (has_scripted_focus(cluster_->options()) || !random_.chance(30)) return;
   cluster_->world().after(random_.between(0, length_ns * 2 / 3), nullptr, [this] {
     const uint64_t length_ms = random_.between(2'000, 4'000);
     const bool pauses = random_.chance(30);

@@ -42,6 +42,7 @@ SplitFaults::SplitFaults(SimCluster* cluster, PipelineClient* pipelines)
 }
 
 void SplitFaults::start(std::function<bool()> starving) {
+  if (has_scripted_focus(cluster_->options())) return;
   starving_ = std::move(starving);
   stopped_ = false;
   set_trap();
