@@ -49,6 +49,7 @@ class Settings:
     build_dir = os.environ.get("GREY_BUILD") or os.path.join(SOURCE_DIR, "build/release")
     rounds = 3
     keep = False
+    sample = False
 
     @classmethod
     def greyd(cls):
@@ -654,7 +655,9 @@ def main():
     parser.add_argument("--rounds", type=int, default=Settings.rounds)
     parser.add_argument("--cases", choices=SELECTIONS, action="append",
                         help="quick, alone: the cases with that mark; parallel: the unmarked ones; may be repeated")
+    parser.add_argument("--sample", action="store_true", help="use fewer variants and a lighter load, as in CI")
     known, rest = parser.parse_known_args()
+    Settings.sample = known.sample
     Settings.rounds = known.rounds
     set_up(known, WATCHDOG_S * max(1, known.rounds // 3))
     SelectingProgram(known.cases or ["all"], module="__main__", argv=[sys.argv[0], *rest], verbosity=2)
