@@ -2,7 +2,7 @@
 from http_api import HTTP, request
 from load import incompressible, sending
 from operation import Caller, Operation, Outcome, Target, Trait
-from testbed import OPERATIONS, ProtectionTest, operations
+from testbed import OPERATIONS, ProtectionTest, operations, sampled
 
 VALUE_BYTES = 1_000_000
 VALUES_IN_RANGE = 12
@@ -23,7 +23,7 @@ class Fairness(ProtectionTest):
                 bed.store(api, f"{target.key}{suffix}", target.value)
         costly = operations(Trait.SCANS | Trait.REWRITES | Trait.RETURNS_VALUE, without=Trait.CONSUMES)
         # Rewrites come last, because the engine is busy with their data for a while.
-        for operation in sorted(costly, key=lambda each: each.has(Trait.REWRITES)):
+        for operation in sorted(sampled(costly), key=lambda each: each.has(Trait.REWRITES)):
             rewrites = operation.has(Trait.REWRITES)
             with self.checking(operation):
                 self.check(operation, bed.prepare(operation, "", value=target.value) if rewrites else target)

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from etcd_api import GatewayApi
 from load import Load, incompressible, sending
 from operation import Operation, Target, Trait
-from testbed import ProtectionTest, operations
+from testbed import ProtectionTest, operations, sampled
 from harness import PATIENCE_S, wait_until
 
 MIB = 1 << 20
@@ -69,7 +69,7 @@ class Memory(ProtectionTest):
                             lambda: f"the release of {self.bed.metric(CHARGED)} bytes after the connections closed")
 
     def test_unread_responses(self) -> None:
-        for operation in operations(Trait.RETURNS_VALUE):
+        for operation in sampled(operations(Trait.RETURNS_VALUE)):
             with self.holding(operation):
                 target = self.bed.prepare(operation, "", value=incompressible(VALUE_BYTES))
                 requests = [operation.request(target)]

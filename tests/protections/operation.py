@@ -52,6 +52,7 @@ class Trait(enum.Flag):
 
 
 SCOPES = Trait.KEY | Trait.RANGE | Trait.ALL_KEYS | Trait.LEASE | Trait.ANY_LEASE | Trait.CHANNEL | Trait.BACKUP
+COSTS = Trait.RETURNS_VALUE | Trait.CONSUMES | Trait.SCANS | Trait.REWRITES
 
 # The usual combinations.
 GET = Trait.KEY | Trait.READS

@@ -10,7 +10,7 @@ from etcd_api import GATEWAY, Call
 from etcd_table import etcd_operations
 from http_api import HTTP, request
 from http_table import http_operations
-from operation import SCOPES, Api, Caller, Operation, Outcome, Reply, Target, Trait
+from operation import COSTS, SCOPES, Api, Caller, Operation, Outcome, Reply, Target, Trait
 from redis_table import redis_operations
 from etcd_fixture import EtcdCluster
 from harness import PATIENCE_S, Client, ClusterTest, NotInTime, Settings, Unanswered, wait_until
@@ -23,6 +23,16 @@ def operations(having: Trait = SCOPES, without: Trait = Trait.NO_DATA) -> list[O
     """Those with any trait of `having`. The ones that destroy other operations' targets come last."""
     selected = (each for each in OPERATIONS if each.has(having) and not each.has(without))
     return sorted(selected, key=lambda each: each.has(Trait.ALL_KEYS) and each.has(Trait.BULK))
+
+
+def sampled(selected: list[Operation]) -> list[Operation]:
+    """For checks that load the node. With --sample, only the first of each API, scope and kind of cost."""
+    if not Settings.sample:
+        return selected
+    kinds: dict[tuple[str, Trait], Operation] = {}
+    for each in selected:
+        kinds.setdefault((each.api.name, each.traits & (SCOPES | COSTS)), each)
+    return list(kinds.values())
 
 
 def operations_without_data() -> list[Operation]:
