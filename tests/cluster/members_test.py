@@ -144,7 +144,8 @@ class Members(ClusterTest):
         cluster = self.make_cluster(1, replace=unsaid).start()
         cluster.wait_healthy()
         founder = cluster.nodes[0]
-        registers = RegisterLoad([founder], [f"register/{number}" for number in range(8)], clients=8)
+        registers = RegisterLoad([founder], [f"register/{number}" for number in range(8)], clients=8,
+                                 pace_s=0.1 if Settings.sample else 0.015)
         with InsertLoad([founder], "growth") as load, registers:
             for size in (3, 5, 7):
                 while len(cluster.nodes) < size:

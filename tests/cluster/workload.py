@@ -9,6 +9,7 @@ import time
 from harness import SHARDS, Settings, Unanswered, make_directory, shard_tags
 
 PACE_S = 0.02
+SAMPLE_PACE_S = 0.2  # with --sample; at PACE_S, the clients of 32 shards saturate a core
 # Answers that say "surely not done, ask again".
 NOT_DONE = {408, 429, 503, 507}
 
@@ -104,8 +105,10 @@ class InsertLoad(Load):
     acknowledged key has exactly one value, and each shard shows for itself when it takes writes
     again."""
 
-    def __init__(self, nodes, prefix, pace_s=PACE_S, shards=SHARDS, client_timeout_s=10):
+    def __init__(self, nodes, prefix, pace_s=None, shards=SHARDS, client_timeout_s=10):
         super().__init__()
+        if pace_s is None:
+            pace_s = SAMPLE_PACE_S if Settings.sample else PACE_S
         self._client_timeout_s = client_timeout_s
         self.prefix = prefix
         self.acknowledged = [0] * shards  # how many keys of this shard, numbered from 0
