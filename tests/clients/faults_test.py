@@ -9,9 +9,10 @@ from fault_proxy import DROP_RESPONSE, FORWARD
 from fixture import ClientTest, Run, drivers
 from remote import Op
 
-from harness import Node, main, report, shard_of, wait_until
+from harness import Node, Settings, main, report, shard_of, wait_until
 
 INCREMENTS = int(os.getenv("GREY_TEST_INCREMENTS", "10000"))  # per client; a multiple of 400
+SAMPLE_INCREMENTS = 2000
 CALLERS = 80  # more than a session's window
 PHASES = 5
 SHARDS = 4
@@ -24,7 +25,8 @@ class Load:
     def __init__(self, run, pool):
         self.run = run
         # To save time, Go takes the full load only when it runs alone, as in go_race_test.py.
-        self.total = min(INCREMENTS, 2000) if run.driver.name == "go" and len(drivers()) > 1 else INCREMENTS
+        is_light = Settings.sample or (run.driver.name == "go" and len(drivers()) > 1)
+        self.total = min(INCREMENTS, SAMPLE_INCREMENTS) if is_light else INCREMENTS
         self.client = run.connect(timeout=PATIENCE_S)
         self.mirror = self.client.mirror("mirrored/")
         self.is_stopping = threading.Event()
