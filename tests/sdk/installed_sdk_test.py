@@ -2,6 +2,7 @@
 """Compiles a copy of every shipped plugin with its own CMake project and only the installed SDK.
 
     installed_sdk_test.py BUILD_DIR [COMMIT]    with COMMIT, the plugins of that release
+    installed_sdk_test.py BUILD_DIR --sample    compiles each plugin.cc, and only preprocesses the other sources
 
 It generates no code. tests/packages/out_of_tree_test.py also links the plugins and runs them."""
 import json
@@ -25,7 +26,7 @@ def run(*command):
         sys.exit(f"{command[0]} failed:\n{done.stdout[-8000:]}")
 
 
-def check(work, build_dir, commit=None):
+def check(work, build_dir, commit=None, *, sample):
     # The subdirectory's script writes no manifest, so it does not disturb tests that pack this build.
     run("cmake", "--install", f"{build_dir}/sdk", "--component", "dev", "--prefix", work / "usr")
     if commit:
@@ -35,7 +36,10 @@ def check(work, build_dir, commit=None):
         shutil.copytree(TREE / "plugins", work / "plugins")
     names = sorted(path.parent.name for path in work.glob("plugins/*/plugin.cc"))
     assert {"api_etcd", "service_kv"} <= set(names), names
-    (work / "CMakeLists.txt").write_text(PROJECT + "".join(f"add_subdirectory(plugins/{name})\n" for name in names))
+    project = PROJECT + "".join(f"add_subdirectory(plugins/{name})\n" for name in names)
+    if sample:
+        project += "".join(f"target_compile_options({name}_objects PRIVATE -E)\n" for name in names)
+    (work / "CMakeLists.txt").write_text(project)
     run("cmake", "-GNinja", "-S", work, "-B", work / "build", f"-DCMAKE_PREFIX_PATH={work}/usr",
         "-DCMAKE_UNITY_BUILD=ON", "-DCMAKE_UNITY_BUILD_BATCH_SIZE=56", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON")
     commands = [entry["command"] for entry in json.loads((work / "build/compile_commands.json").read_text())]
@@ -48,4 +52,4 @@ def check(work, build_dir, commit=None):
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as directory:
-        check(Path(directory), *sys.argv[1:])
+        check(Path(directory), *(word for word in sys.argv[1:] if word != "--sample"), sample="--sample" in sys.argv)
