@@ -2,6 +2,8 @@
 # which campaign.py runs. In other builds they run a fixed number of made-up inputs, as tests.
 add_custom_target(fuzz_targets)
 add_library(fuzz_replay_main OBJECT EXCLUDE_FROM_ALL replay_main.cc)
+# These get a tenth of the inputs, and all of them as NAME_extended.
+set(slow_targets bolt_fuzz import_fuzz lua_fuzz repository_fuzz resp_fuzz tls_record_fuzz)
 
 function(grey_add_fuzz_target name)
   add_executable(${name} ${name}.cc)
@@ -16,6 +18,12 @@ function(grey_add_fuzz_target name)
     set_tests_properties(${name} PROPERTIES LABELS fuzz)
     grey_label_tests(compute ${name})
     grey_test_needs(${name} ${name})
+    if(name IN_LIST slow_targets)
+      set_tests_properties(${name} PROPERTIES ENVIRONMENT GREY_FUZZ_SAMPLE=1)
+      add_test(NAME ${name}_extended COMMAND ${name})
+      set_tests_properties(${name}_extended PROPERTIES LABELS "fuzz;extended")
+      grey_test_needs(${name}_extended ${name})
+    endif()
   endif()
 endfunction()
 

@@ -3,6 +3,7 @@
 // them a little; the search for new inputs is libFuzzer's business (see CMakeLists.txt).
 #include <cstdint>
 #include <cstdio>
+#include <cstdlib>
 #include <fstream>
 #include <iterator>
 #include <random>
@@ -24,10 +25,10 @@ int main(int argc, char** argv) {
     run(std::string(std::istreambuf_iterator<char>(file), {}));
   }
   if (argc > 1) return 0;
-  constexpr int kRounds = 5000;
+  const int rounds = std::getenv("GREY_FUZZ_SAMPLE") ? 500 : 5000;
   std::mt19937 random(1);
   std::string input;
-  for (int round = 0; round < kRounds; ++round) {
+  for (int round = 0; round < rounds; ++round) {
     // Now a fresh text, now a change to the last one.
     if (round % 16 == 0) input.assign(random() % 512, '\0');
     for (int change = 0; change < 8 && !input.empty(); ++change) {
@@ -35,6 +36,6 @@ int main(int argc, char** argv) {
     }
     run(input);
   }
-  std::printf("%d inputs\n", kRounds);
+  std::printf("%d inputs\n", rounds);
   return 0;
 }
