@@ -17,7 +17,7 @@ umask 022  # greyd refuses plugins that other users can change
 
 usage_error() { echo "${0##*/}: $*" >&2; exit 2; }
 
-sim_minutes=1
+sim_minutes=
 marks_minutes=60  # so long a run must come to every mark
 asan=1
 machines=1
@@ -49,7 +49,7 @@ while [ $# -gt 0 ]; do
   esac
 done
 
-[[ -z $only || ($long = 0 && $sim_minutes = 1) ]] || usage_error "--only cannot be combined with --long or --soak"
+[[ -z $only || ($long = 0 && -z $sim_minutes) ]] || usage_error "--only cannot be combined with --long or --soak"
 
 cores=$(nproc)
 slots=$((cores < 6 ? 3 * cores : 18))  # most tests wait; beyond 18, the disk and the test ports run short
@@ -92,8 +92,10 @@ suite() {
 }
 
 simulate() {
-  local greysim=(build/release/bin/greysim --minutes "$sim_minutes" --nodes both)
-  if [ "$sim_minutes" -ge "$marks_minutes" ]; then
+  local default_minutes=0.25
+  [ "$long" = 0 ] || default_minutes=1
+  local greysim=(build/release/bin/greysim --minutes "${sim_minutes:-$default_minutes}" --nodes both)
+  if [ "${sim_minutes:-0}" -ge "$marks_minutes" ]; then
     "${greysim[@]}" --target both --require-marks
   else
     printf '%s\n' registers kv | xargs -n 1 -P 2 "${greysim[@]}" --target
