@@ -512,7 +512,9 @@ class Cluster:
                     return False
             return True
 
-        wait_until(all_healthy, limit_s, lambda: f"every node healthy; seen: {seen}")
+        # Each poll makes the node ask all the others, so only a wait with a time bound polls often.
+        wait_until(all_healthy, limit_s, lambda: f"every node healthy; seen: {seen}",
+                   interval_s=0.02 if limit_s < PATIENCE_S else 0.1)
         return time.monotonic() - begin
 
     def wait_caught_up(self, limit_s=PATIENCE_S):
