@@ -118,7 +118,7 @@ run_remaining() {
   suite "parallel tests" release -j "$slots" -LE "$excluded|quick|serial|compute|extended"
   # These have time limits, so they start only now, when there is idle time.
   on_idle_cores suite "compute tests" release -j "$cores" -L compute -LE "$excluded|quick|extended"
-  suite "serial tests" release -L serial -LE "$excluded|quick"
+  suite "serial tests" release -L serial -LE "$excluded|quick|extended"
   wait_for_idle_stages
   stage "simulation" simulate
   [ "$sanitize" = 0 ] || suite "sanitizer tests" asan -j "$cores" -L asan

@@ -29,7 +29,7 @@ grey_add_fault_test(faults_memory_limit memory_limit_test.py LABELS serial NEEDS
 grey_add_fault_test(faults_strangers strangers_run.py LABELS serial NEEDS grey_bench ARGS --seconds 15)
 grey_add_fault_test(faults_nemesis nemesis_run.py LABELS serial NEEDS grey_judge ${delay_queue}
   ARGS --seconds 15 --nodes 3)
-grey_add_fault_test(faults_nemesis_lmdb nemesis_run.py LABELS serial NEEDS grey_judge ${delay_queue}
+grey_add_fault_test(faults_nemesis_lmdb nemesis_run.py LABELS serial extended NEEDS grey_judge ${delay_queue}
   ARGS --seconds 15 --nodes 3 --engine lmdb)
 grey_add_fault_test(faults_disk_full disk_full_test.py SLOTS 2 ARGS Survives)
 grey_add_fault_test(faults_disk_full_lmdb disk_full_test.py SLOTS 2 ARGS SurvivesLmdb)
