@@ -17,22 +17,33 @@ void complete_later(Loop* loop, Completion* done, Status status = ok_status()) {
   post(loop, [done, status] { done->complete(status); });
 }
 
-void scan_records(const Records& records, const ScanRequest& request, ScanDone* done) {
-  std::vector<ScanItem> items;
+// Releases `records` before the callback, whose writes would otherwise copy the whole partition.
+void scan_records(std::shared_ptr<const Records> records, const ScanRequest& request,
+                  ScanDone* done) {
+  const std::string start = string_of(request.start);
   const std::string end = string_of(request.end);
-  for (auto next = records.lower_bound(string_of(request.start));
-       next != records.end() && (end.empty() || next->first < end); ++next) {
-    ByteView value = request.keys_only != 0 ? ByteView{} : view_of(next->second);
+  auto first = records->lower_bound(start);
+  auto last = end.empty() ? records->end() : records->lower_bound(std::max(start, end));
+  std::vector<ScanItem> items;
+  uint64_t bytes = 0;
+  bool has_more = false;
+  while (first != last) {
+    const auto& [key, stored] = request.reverse != 0 ? *--last : *first++;
+    ByteView value = request.keys_only != 0 ? ByteView{} : view_of(stored);
     if (request.value_head != 0) value.size = std::min<uint64_t>(value.size, request.value_head);
-    items.push_back({view_of(next->first), value});
+    bytes += key.size() + value.size;
+    has_more = !items.empty() && (items.size() >= request.max_items || bytes > request.max_bytes);
+    if (has_more) break;
+    items.push_back({view_of(key), value});
   }
-  if (request.reverse != 0) std::ranges::reverse(items);
-  uint32_t count = 0;
-  for (uint64_t bytes = 0; count < items.size(); ++count) {
-    bytes += items[count].key.size + items[count].value.size;
-    if (count != 0 && (count >= request.max_items || bytes > request.max_bytes)) break;
+  std::vector<uint8_t> page(bytes);
+  uint8_t* next = page.data();
+  for (ScanItem& item : items) {
+    for (ByteView* part : {&item.key, &item.value})
+      part->data = std::exchange(next, std::copy_n(part->data, part->size, next));
   }
-  done->page(ok_status(), items.data(), count, count < items.size());
+  records.reset();
+  done->page(ok_status(), items.data(), static_cast<uint32_t>(items.size()), has_more);
 }
 
 class PartitionView final : public Implements<StorageView> {
@@ -48,7 +59,9 @@ class PartitionView final : public Implements<StorageView> {
     ScanRequest copy = *request;
     const bool of_users = copy.end.size != 0 && copy.end.data[0] != 0;
     if (of_users) copy.max_items = std::min(copy.max_items, page_keys_);
-    post(loop, [records = content_.records, copy, done] { scan_records(*records, copy, done); });
+    post(loop, [records = content_.records, copy, done]() mutable {
+      scan_records(std::move(records), copy, done);
+    });
   }
 
  private:
