@@ -111,6 +111,8 @@ campaign_containers() {
 }
 
 campaign_sanitizers() {
+  # GCC 12's LeakSanitizer can misjudge the size of a plugin's thread-local storage, and crash at exit.
+  local -x ASAN_OPTIONS=intercept_tls_get_addr=0
   for preset in asan tsan; do
     cmake --preset "$preset" >/dev/null
     cmake --build "build/$preset" --target gtests greyd greyctl api_{etcd,http,resp} consensus_raft service_kv \
