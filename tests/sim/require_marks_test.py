@@ -25,7 +25,7 @@ def main():
     code, strict = run(sys.argv[1], "--require-marks")
     assert code == 1, (code, strict)
     named = names(r"^NEVER REACHED: (.*)$", strict)
-    need_other_clients = ("sim: combined:", "sim: watch: all shards", "keyspace:", "sim: keyspace:")
+    need_other_clients = ("sim: combined:", "sim: watch: all shards", "keyspace:", "sim: keyspace:", "sim: focus:")
     required = [mark for mark in marks if not mark.startswith(need_other_clients)]
     assert named == sorted(required + faults), (named, marks, faults)
     code, partial = run(sys.argv[1], "--require-mark", "sim: watch:")
