@@ -13,6 +13,12 @@ void append_key(uint64_t index, bool ascending, const std::string& prefix, std::
   out->append(prefix).append(digits, sizeof digits);
 }
 
+std::string key_at(uint64_t index, const Options& options) {
+  std::string key;
+  append_key(index, options.ascending_keys, options.key_prefix, &key);
+  return key;
+}
+
 // Redis Cluster's slot function (CRC-16/XMODEM), for keys without a hash tag.
 uint32_t shard_of_key(std::string_view key, uint32_t shards) {
   constexpr uint32_t kSlots = 16384;
@@ -29,12 +35,6 @@ uint32_t shard_of_key(std::string_view key, uint32_t shards) {
 std::string key_of(uint64_t index, const std::string& prefix) {
   std::string key;
   append_key(index, false, prefix, &key);
-  return key;
-}
-
-std::string key_at(uint64_t index, const Options& options) {
-  std::string key;
-  append_key(index, options.ascending_keys, options.key_prefix, &key);
   return key;
 }
 

@@ -23,9 +23,6 @@ struct Request {
 // same keys as peer_bench's.
 std::string key_of(uint64_t index, const std::string& prefix = Options().key_prefix);
 
-// The key that a run with these options uses for the index.
-std::string key_at(uint64_t index, const Options& options);
-
 // Whether the key space has two keys in different shards.
 bool spans_shards(const Options& options);
 
@@ -48,13 +45,12 @@ class Workload {
   enum class Verdict { kSuccess, kWrongSize, kFailed };
   [[nodiscard]] Verdict judge(const Request& request, int status, uint64_t body_size) const;
 
-  std::string_view random_value();
-
  private:
   void append_headers(const Endpoint& endpoint, std::string* out) const;
   void append_listing(uint64_t key_index, const Endpoint& endpoint, std::string* out) const;
   void append_transaction(uint64_t key_index, const Endpoint& endpoint, std::string* out);
   uint64_t random();
+  std::string_view random_value();
 
   const Options& options_;
   uint64_t random_state_;

@@ -3,9 +3,6 @@
 add_executable(grey_bench grey_bench.cc grey_bench_options.cc)
 target_link_libraries(grey_bench PRIVATE greyctl_bench)
 
-add_executable(bench_backup bench_backup.cc)
-target_link_libraries(bench_backup PRIVATE greyctl_bench grey::backup)
-
 # Storage engines without the server, beside the libraries they stand on. Run by hand.
 add_executable(engine_bench engine_bench.cc)
 target_link_libraries(engine_bench PRIVATE

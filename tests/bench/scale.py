@@ -21,7 +21,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from clusters import NODES, BenchError
+from clusters import BenchError
 from scale_cluster import SLOWEST_STEP_S, Figures, ScaleCluster, alternate, disk_bytes_written, progress, run_measured
 
 SMALL_KEYS = 100_000
@@ -65,33 +65,21 @@ class Benchmark:
             finally:
                 cluster.stop()
 
-    def load_by_puts(self) -> Figures:
-        disk_before = disk_bytes_written(self.options.data)
-        with self.large() as cluster:
-            figures = cluster.bench("load", "--connections", 48, "--pipeline", 64, "--timeout", 60)
-            cluster.wait_idle()
-            used = cluster.usage()
-        stored = sum(file.stat().st_size for file in Path(cluster.data(1), cluster.engine).rglob("*"))
-        return {"per_s": figures["per_s"], "errors": figures["errors"], "stored_gb": stored / 1e9,
-                "written_gb": used["written_bytes"] / 3e9,
-                "disk_gb": (disk_bytes_written(self.options.data) - disk_before) / 3e9,
-                "anonymous_mib": figures["anonymous_mib"]}
-
-    def load_by_restore(self) -> Figures:
-        self.cluster.configure(self.options.memory)
-        with tempfile.NamedTemporaryFile(dir=self.options.data) as backup:
-            generator = [f"{self.options.build_dir}/bin/bench_backup", str(self.options.keys)]
-            if subprocess.run(generator, stdout=backup, check=False).returncode != 0:
-                raise BenchError("bench_backup failed")
-            restores = [run_measured(self.cluster.restore_command(node, backup.name)) for node in NODES]
-        return {"restore_s": statistics.median(restore["seconds"] for restore in restores)}
-
     def load(self) -> Rows:
         """The figures are saved with the data, and show that it is complete."""
         wanted = {"keys": self.options.keys, "engine": self.options.engine}
         record = self.options.data / "loaded.json"
         if not record.exists():
-            figures = self.load_by_restore() if self.options.restore else self.load_by_puts()
+            disk_before = disk_bytes_written(self.options.data)
+            with self.large() as cluster:
+                figures = cluster.bench("load", "--connections", 48, "--pipeline", 64, "--timeout", 60)
+                cluster.wait_idle()
+                used = cluster.usage()
+            stored = sum(file.stat().st_size for file in Path(cluster.data(1), cluster.engine).rglob("*"))
+            figures = {"per_s": figures["per_s"], "errors": figures["errors"], "stored_gb": stored / 1e9,
+                       "written_gb": used["written_bytes"] / 3e9,
+                       "disk_gb": (disk_bytes_written(self.options.data) - disk_before) / 3e9,
+                       "anonymous_mib": figures["anonymous_mib"]}
             record.write_text(json.dumps({"data": wanted, "figures": figures}))
         saved = json.loads(record.read_text())
         if saved["data"] != wanted:
@@ -246,8 +234,6 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("phases", nargs="*", metavar="PHASE", help=f"{', '.join(PHASES)} (default: all)")
     parser.add_argument("--data", type=lambda text: Path(text).resolve(), required=True, help="on a real disk")
     parser.add_argument("--keys", type=int, default=100_000_000, help="with 64-byte values (default: 100 million)")
-    parser.add_argument("--restore", action="store_true",
-                        help="load by restoring a generated backup, which is faster than puts")
     parser.add_argument("--engine", choices=("rocksdb", "lmdb"), default="rocksdb")
     parser.add_argument("--memory", default="1GiB", help="runtime.memory of each node (default: 1GiB)")
     parser.add_argument("--small-cache", default="43MiB", help="block_cache of the second get row (default: 43MiB)")
