@@ -5,6 +5,7 @@ target_include_directories(grey_sdk INTERFACE $<BUILD_INTERFACE:${CMAKE_CURRENT_
 target_compile_features(grey_sdk INTERFACE cxx_std_20)
 
 add_subdirectory(backup)
+add_subdirectory(cipher)
 add_subdirectory(common)
 add_subdirectory(credentials)
 add_subdirectory(testkit)
@@ -68,6 +69,7 @@ grey_install_component(common accounted_connection.h base64.h client_identity.h 
   kv_quotas.h kv_ranges.h kv_rights.h memory_budget.h memory_hold.h new_group.h pipelined_connection.h snapshot_throttle.h storage_throttle.h
   striped_mutex.h text.h thread_priority.h control_characters.h kv_audit.h kv_backup_chains.h kv_retries.h
   keyspace_names.h kv_versioned.h reserved_keys.h)
+grey_install_component(cipher fake_data_keys.h key_derivation.h record_cipher.h)
 grey_install_component(credentials certificate.h credentials.h node_names.h trust.h)
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(GreyDistributedConfigVersion.cmake COMPATIBILITY AnyNewerVersion)

@@ -7,11 +7,12 @@ include(${CMAKE_CURRENT_LIST_DIR}/GreyPlugin.cmake)
 # package, so it is defined only on request, as in find_package(GreyDistributed COMPONENTS common).
 #   grey::common       text, Base64, client identities and pipelined connections; needs OpenSSL
 #   grey::credentials  the certificates of security.tls; needs OpenSSL
+#   grey::cipher       encryption at rest; needs OpenSSL
 #   grey::backup       the backup format; needs zstd
 foreach(_grey_component IN LISTS GreyDistributed_FIND_COMPONENTS)
-  set(_grey_problem "does not exist (available: backup, common, credentials)")
+  set(_grey_problem "does not exist (available: backup, cipher, common, credentials)")
   set(_grey_usable FALSE)
-  if(_grey_component MATCHES "^(common|credentials)$")
+  if(_grey_component MATCHES "^(cipher|common|credentials)$")
     find_package(OpenSSL 3.0 QUIET)
     set(_grey_usable ${OpenSSL_FOUND})
     set(_grey_problem "needs OpenSSL 3 (Debian: libssl-dev)")
