@@ -1,7 +1,7 @@
 if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
   cmake_minimum_required(VERSION 3.25)
   project(consensus_raft LANGUAGES CXX)
-  find_package(GreyDistributed REQUIRED COMPONENTS common)
+  find_package(GreyDistributed REQUIRED COMPONENTS cipher common)
 endif()
 
 # Raft. core/ decides and does nothing, log/ keeps, driver/ connects both to the host.
@@ -23,7 +23,8 @@ grey_add_plugin(consensus_raft
     driver/slow_disk_detector.cc driver/slow_disk_watch.cc log/lane_file_check.cc
     sharing/log_handle.cc sharing/loop_logs.cc sharing/loop_map.cc
     upkeep/lane_search.cc upkeep/lane_survey.cc upkeep/log_remains.cc upkeep/log_upkeep.cc upkeep/salt_search.cc
-  LIBRARIES grey::common raft_core)
+    log/encryption/lane_rewriter.cc log/encryption/run_cipher.cc log/encryption/segment_files.cc driver/encryption_face.cc
+  LIBRARIES grey::cipher grey::common raft_core)
 
 if(GREY_BUILD_TESTS)
   # Several nodes in one thread: disk, links and clock are the test's.
@@ -33,7 +34,7 @@ if(GREY_BUILD_TESTS)
   grey_add_test(consensus_raft_log_test
     SOURCES log/lane_faults_test.cc log/lane_life_test.cc log/lane_set_test.cc log/lane_space_test.cc log/lane_test.cc
             log/names_test.cc log/recovered_group_test.cc log/replica_change_test.cc upkeep/lane_survey_test.cc
-            sharing/log_handle_test.cc sharing/loop_map_test.cc
+            sharing/log_handle_test.cc sharing/loop_map_test.cc log/encryption/encrypted_lane_test.cc
     LIBRARIES consensus_raft_testing LABELS unit quick)
   grey_add_test(consensus_raft_driver_test
     SOURCES driver/applier_test.cc driver/disk_faults_test.cc driver/driver_test.cc

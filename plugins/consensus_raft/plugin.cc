@@ -1,5 +1,6 @@
 // The consensus plugin "raft": descriptor, entry point, life cycle.
 #include "grey/glue/plugin.h"
+#include "driver/encryption_face.h"
 #include "driver/raft_consensus.h"
 #include "grey/version.h"
 #include "upkeep/log_remains.h"
@@ -12,7 +13,7 @@ GREY_PLUGIN_DESCRIPTOR({
     .summary = "Multi-group Raft consensus over shared write-ahead logs with group commit",
     .kind = "consensus",
     .provides = {"grey.consensus/1", "grey.maintenance/1", "grey.log_record/1",
-                 "grey.log_remains/1"},
+                 "grey.log_remains/1", "grey.consensus_encryption/1"},
     .options =
         {
             {.name = "lanes",
@@ -138,11 +139,13 @@ class RaftPlugin final : public PluginBase {
       : PluginBase(host),
         consensus_(this, host),
         upkeep_(this, host),
-        remains_(this, host, &upkeep_) {
+        remains_(this, host, &upkeep_),
+        encryption_(this, host, &consensus_.lanes()) {
     expose(Consensus::kInterfaceId, &consensus_);
     expose(Maintenance::kInterfaceId, &upkeep_);
     expose(LogRecord::kInterfaceId, upkeep_.record());
     expose(LogRemains::kInterfaceId, &remains_);
+    expose(ConsensusEncryption::kInterfaceId, &encryption_);
   }
 
   Status start(ErrorText* error) noexcept override { return consensus_.start(error); }
@@ -153,6 +156,7 @@ class RaftPlugin final : public PluginBase {
   RaftConsensus consensus_;
   LogUpkeep upkeep_;
   RemainingLog remains_;
+  EncryptionFace encryption_;
 };
 
 }  // namespace

@@ -24,6 +24,8 @@ class RaftConsensus final : public InterfaceOf<Consensus> {
   void drain(Completion* done);
   void stop(Completion* done);
 
+  const std::vector<std::unique_ptr<Lane>>& lanes() const { return lanes_; }
+
   // --- grey::Consensus
   Object* query(const char* interface_id) noexcept override;
   uint32_t loop_of(uint32_t group) noexcept override;

@@ -23,11 +23,6 @@ void put_segment_header(const LaneContext& lane, const SegmentStart& start, Byte
   for (const auto& [number, group] : lane.groups) put_group_state(number, group->state, out);
 }
 
-EntryRun run_of(const Entry& first, ByteView records) {
-  return {first.index,    first.timestamp_ms, 0, 0, static_cast<uint32_t>(records.size),
-          crc32c(records)};
-}
-
 BatchWriter::BatchWriter(LaneContext* lane, Hooks hooks)
     : lane_(lane),
       hooks_(std::move(hooks)),
@@ -56,8 +51,8 @@ void BatchWriter::attach() {
 
 void BatchWriter::add_entries(LaneGroup* group, const std::vector<Entry>& entries) {
   const uint64_t begin = gathering_.body_size();
-  for (const Entry& entry : entries) put_entry(group->number, entry, &gathering_.bytes);
-  EntryRun run = run_of(entries.front(), gathering_.bytes.view_from(kBatchHeaderSize + begin));
+  EntryRun run =
+      lane_->cipher.put_run(group->number, RecordType::entry, entries, &gathering_.bytes);
   run.offset = begin;
   gathering_.runs.push_back({group, run});
   gathering_.entries += entries.size();
@@ -86,6 +81,12 @@ void BatchWriter::look_again() {
   if (deferred_ || under_way_) return;
   deferred_ = true;
   lane_->loop->defer(TurnPhase::log, &submit_task_);
+}
+
+void BatchWriter::roll() {
+  if (std::exchange(roll_wanted_, true)) return;
+  add_notice({});
+  gathered();
 }
 
 void BatchWriter::forget_entries(LaneGroup* group) {
@@ -132,12 +133,16 @@ bool BatchWriter::make_room() {
   SegmentKeeper& keeper = lane_->keeper;
   const bool begun = end_.offset != 0;
   const uint64_t extent = batch_extent(gathering_.body_size());
-  if (begun && end_.offset + extent <= keeper.current().info.size) return true;
+  const bool fits = begun && end_.offset + extent <= keeper.current().info.size;
+  if (fits && !roll_wanted_) return true;
   const SegmentStart here{keeper.current().info.generation, end_.offset, end_.crc};
   GatheredBatch header;
   put_segment_header(*lane_, begun ? here : SegmentStart{}, &header.bytes);
   const uint64_t with_header = extent + header.bytes.size();
-  if (begun || with_header > keeper.current().info.size) {
+  const bool rolls = std::exchange(roll_wanted_, false) && keeper.ready_size() >= with_header;
+  if (fits && !rolls) return true;
+  if (rolls) GREY_MARK("encryption: a rewrite ends a segment early");
+  if (begun || rolls || with_header > keeper.current().info.size) {
     if (keeper.ready_size() < with_header) {
       keeper.prepare(with_header);
       arm_timer(lane_->loop->now_ns() + kWriteAgainNs);
@@ -157,12 +162,22 @@ bool BatchWriter::make_room() {
   return true;
 }
 
+// Not earlier, because the position of a run is authenticated.
+void BatchWriter::encrypt_runs() {
+  lane_->cipher.encrypt_batch(lane_->keeper.key().generation, end_.offset, &writing_.bytes);
+  const uint8_t* body = writing_.bytes.data() + kBatchHeaderSize;
+  for (PendingRun& pending : writing_.runs) {
+    pending.run.crc = crc32c({body + pending.run.offset, pending.run.size});
+  }
+}
+
 void BatchWriter::seal_and_write() {
   std::swap(gathering_, writing_);
   gathering_.clear();
   writing_.since_ns = lane_->loop->now_ns();
   const bool busy = writing_.entries >= kBusyEntries;
   next_write_ns_ = busy ? writing_.since_ns + lane_->options.commit_delay_ns : 0;
+  if (lane_->cipher.enabled()) encrypt_runs();
   const uint32_t crc =
       seal_batch(lane_->keeper.key(), end_.crc, end_.entries, lane_->max_term, &writing_.bytes);
   const uint64_t offset = end_.offset;

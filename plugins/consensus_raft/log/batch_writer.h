@@ -18,9 +18,6 @@ namespace grey::raft {
 // What a segment begins with: everything about every group, so that older segments can go.
 void put_segment_header(const LaneContext& lane, const SegmentStart& start, ByteWriter* out);
 
-// Of records that stand one behind the other, `first` in front; not placed yet.
-EntryRun run_of(const Entry& first, ByteView records);
-
 class BatchWriter {
  public:
   struct Hooks {
@@ -45,6 +42,8 @@ class BatchWriter {
   void gathered();
   // A batch is begun in this turn if anything has gathered when `before` has been called.
   void look_again();
+  // Writes a batch soon, even an empty one, and starts the prepared segment with it if it fits.
+  void roll();
 
   // What of the group is on its way is nobody's any more.
   void forget_entries(LaneGroup* group);
@@ -74,6 +73,7 @@ class BatchWriter {
   void publish();
   void submit();
   bool make_room();
+  void encrypt_runs();
   void seal_and_write();
   void write_batch();
   void wait_for_space(Status status);
@@ -96,6 +96,7 @@ class BatchWriter {
   uint64_t write_offset_ = 0;
   bool under_way_ = false;
   bool deferred_ = false;
+  bool roll_wanted_ = false;
   uint64_t syncs_ = 0;  // since take_sync_ns()
   uint64_t syncs_total_ns_ = 0;
   uint64_t next_write_ns_ = 0;  // see LaneOptions::commit_delay_ns

@@ -35,6 +35,7 @@ class ByteWriter {
   void shrink_above(size_t bytes) {
     if (bytes_.empty() && bytes_.capacity() > bytes) std::vector<uint8_t>().swap(bytes_);
   }
+  uint8_t* data() { return bytes_.data(); }
   const uint8_t* data() const { return bytes_.data(); }
   ByteView view() const { return {bytes_.data(), bytes_.size()}; }
   ByteView view_from(size_t offset) const {

@@ -44,8 +44,7 @@ void EntryCarrier::take(const Progress& progress, const std::vector<Entry>& entr
   Piece piece{progress, {}, {}};
   piece.after.next = entries.back().index + 1;
   const uint32_t group = progress.group->number;
-  for (const Entry& entry : entries) put_carried(group, entry, &piece.records);
-  piece.run = run_of(entries.front(), piece.records.view());
+  piece.run = lane_->cipher.put_run(group, RecordType::carried, entries, &piece.records);
   if (piece.after.next > progress.last) put_carried_end(group, progress.last, &piece.records);
   pieces_.push_back(std::move(piece));
 }

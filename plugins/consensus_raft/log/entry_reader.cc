@@ -14,8 +14,16 @@ constexpr uint64_t kSpanLimit = 1 << 20;
 // The entries of one run between `first` and `last`, appended to `out`. False when the bytes are
 // not what was written.
 bool parse_run(const EntryRun& run, ByteView bytes, LogIndex first, LogIndex last,
-               std::vector<Entry>* out) {
+               RunCipher* cipher, std::vector<Entry>* out) {
   if (crc32c(bytes) != run.crc) return false;
+  std::vector<uint8_t> buffer;
+  WireReader stored(bytes);
+  if (const auto outer = next_record(&stored); outer && outer->type == RecordType::encrypted_run) {
+    GREY_MARK("encryption: entries are read back");
+    const Result<ByteView> records = cipher->decrypt(*outer, run.generation, run.offset, &buffer);
+    if (!records.ok()) return false;
+    bytes = records.value();
+  }
   WireReader reader(bytes);
   while (const std::optional<RecordView> record = next_record(&reader)) {
     std::optional<Entry> entry = get_entry(record->body);
@@ -47,7 +55,7 @@ struct EntryReader::Read final : public Completion {
     const std::function<void(Status)> function = std::move(part_done);
     function(status);
   }
-  Status parse() {
+  Status parse(RunCipher* cipher) {
     const uint64_t base = runs[at].run.offset;
     for (; at < until; ++at) {
       const auto& [run, last_of_run] = runs[at];
@@ -55,7 +63,7 @@ struct EntryReader::Read final : public Completion {
         return make_status(StatusCode::corruption, "a log segment is truncated");
       }
       const ByteView records{bytes.data() + (run.offset - base), run.size};
-      if (!parse_run(run, records, first, last_of_run, &entries)) {
+      if (!parse_run(run, records, first, last_of_run, cipher, &entries)) {
         return make_status(StatusCode::corruption, "log entries are corrupt on disk");
       }
     }
@@ -121,7 +129,7 @@ void EntryReader::part_read(const std::shared_ptr<Read>& read, uint64_t generati
     GREY_MARK("lane: a segment was dropped while it was read");
     return locate(read);
   }
-  if (status.ok()) status = read->parse();
+  if (status.ok()) status = read->parse(&lane_->cipher);
   if (status.ok() && read->at < read->runs.size()) return read_part(read);
   if (status.ok() && read->entries.empty()) {
     status = make_status(StatusCode::corruption, "log entries are missing");

@@ -15,7 +15,8 @@ Lane::Lane(Host* host, const LaneOptions& options)
       tail_(&context_),
       reader_(&context_),
       carrier_(&context_, &writer_, &reader_),
-      reclaimer_(&context_, &writer_, &carrier_) {
+      rewriter_(&context_, &writer_, &carrier_),
+      reclaimer_(&context_, &writer_, &carrier_, &rewriter_) {
   context_.fail = [this](Status status) { fail(status); };
   context_.ended = [this] { continue_close(); };
 }
@@ -184,9 +185,11 @@ void Lane::reclaim_soon() {
 
 void Lane::retain(LogRetention retention) {
   reclaimer_.set_retention(retention);
-  if (retention == LogRetention::budget || context_.failed || context_.closing) return;
-  reclaimer_.run();
-  context_.keeper.remove_spare_files();
+  if (context_.failed || context_.closing) return;
+  rewriter_.tick();
+  const bool frees_space = retention != LogRetention::budget;
+  if (frees_space || rewriter_.wants_oldest_released()) reclaimer_.run();
+  if (frees_space) context_.keeper.remove_spare_files();
 }
 
 bool Lane::hangs(uint64_t now_ns, uint64_t limit_ns) const {

@@ -15,6 +15,7 @@
 #include "log/entry_carrier.h"
 #include "log/entry_reader.h"
 #include "log/lane_context.h"
+#include "log/lane_recovery.h"
 #include "log/segment_reclaimer.h"
 #include "log/tail_writer.h"
 
@@ -24,11 +25,23 @@ namespace grey::raft {
 // have destroyed its log; `state` is then marked as damaged.
 RestoredState start_replica(GroupState* state, std::optional<LogPosition> lost);
 
+// What a lane's files hold.
+struct StoredLane {
+  std::optional<Manifest> manifest;  // nothing: the lane does not exist
+  RecoveredLane found;
+};
+
+// The first half of opening a lane, which changes no file. Blocks.
+Result<StoredLane> read_stored_lane(Host* host, const LaneOptions& options);
+
 class Lane {
  public:
   // Reads the lane, or makes it. Blocks. A lane that is damaged opens all the same, with its groups
   // marked: damage() says what was found.
   static Result<std::unique_ptr<Lane>> open(Host* host, const LaneOptions& options);
+  // The same with the result of read_stored_lane().
+  static Result<std::unique_ptr<Lane>> open(Host* host, const LaneOptions& options,
+                                            Result<StoredLane> stored);
   // Stands for one that could not be opened: it has failed and knows no groups.
   static std::unique_ptr<Lane> unusable(Host* host, const LaneOptions& options, Status why);
   Lane(const Lane&) = delete;
@@ -79,6 +92,7 @@ class Lane {
   // The same, once for all calls in this loop iteration.
   void reclaim_soon();
   // Call periodically. Below LogRetention::budget the lane returns disk space to the file system.
+  // Also advances a rewrite.
   void retain(LogRetention retention);
 
   // The mean latency of the syncs since the last call, or the age of the one in flight if that is
@@ -117,12 +131,15 @@ class Lane {
   std::optional<LogPosition> lost() const { return context_.lost; }
   uint64_t used_bytes() const { return context_.used_bytes; }
   uint64_t budget_bytes() const { return context_.options.budget_bytes; }
+  // See grey::EncryptedFiles; only with encryption. Adding the usage blocks.
+  void start_rewrite() { rewriter_.start(); }
+  Status add_encryption_usage(EncryptionUsage* usage) const { return rewriter_.add_usage(usage); }
 
  private:
   Lane(Host* host, const LaneOptions& options);
   // --- lane_open.cc
-  Status recover();
-  Status take_over(Manifest manifest);
+  Status create();
+  Status take_over(Manifest manifest, RecoveredLane found);
   Status write_again(uint64_t offset, uint64_t end);
   Status restart_after_damage(LogEnd* end);
 
@@ -135,6 +152,7 @@ class Lane {
   TailWriter tail_;
   EntryReader reader_;
   EntryCarrier carrier_;
+  LaneRewriter rewriter_;
   SegmentReclaimer reclaimer_;
   std::string damage_;
   std::string failure_;

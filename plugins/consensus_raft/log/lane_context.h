@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 
+#include "log/encryption/run_cipher.h"
 #include "log/lane_group.h"
 #include "log/lane_metrics.h"
 #include "log/lane_options.h"
@@ -19,10 +20,14 @@ struct LaneContext {
   LaneContext(Host* lane_host, const LaneOptions& lane_options)
       : host(lane_host),
         options(lane_options),
-        keeper(lane_host, lane_options.folder, lane_options.segment_size) {}
+        keys(query_interface<DataKeys>(lane_host)),
+        cipher(keys.get(), lane_options.lane),
+        keeper(lane_host, lane_options.folder, lane_options.segment_size, keys.get()) {}
 
   Host* const host;
   const LaneOptions options;
+  const Ref<DataKeys> keys;  // null if encryption is off
+  RunCipher cipher;
   SegmentKeeper keeper;
   std::map<uint32_t, std::unique_ptr<LaneGroup>> groups;  // by number
   std::optional<LogPosition> lost;                        // see RecoveredLane

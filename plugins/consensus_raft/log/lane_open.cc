@@ -7,9 +7,33 @@
 
 namespace grey::raft {
 
+Result<StoredLane> read_stored_lane(Host* host, const LaneOptions& options) {
+  Result<Manifest> loaded = load_manifest(host->files(), options.folder);
+  if (loaded.status().code == StatusCode::not_found) return StoredLane{};
+  if (!loaded.ok()) return loaded.status();
+  Manifest& manifest = loaded.value();
+  if (manifest.lane != options.lane || manifest.segments.empty()) {
+    return make_status(StatusCode::corruption, "a log manifest belongs to another lane");
+  }
+  Result<RecoveredLane> found =
+      recover_lane(host->files(), query_interface<DataKeys>(host).get(), options.folder, manifest,
+                   options.kept_bytes, options.doubt, options.kept_groups);
+  if (!found.ok()) return found.status();
+  return StoredLane{std::move(manifest), std::move(found).value()};
+}
+
 Result<std::unique_ptr<Lane>> Lane::open(Host* host, const LaneOptions& options) {
+  return open(host, options, read_stored_lane(host, options));
+}
+
+Result<std::unique_ptr<Lane>> Lane::open(Host* host, const LaneOptions& options,
+                                         Result<StoredLane> stored) {
+  if (!stored.ok()) return stored.status();
+  auto& [manifest, found] = stored.value();
   std::unique_ptr<Lane> lane(new Lane(host, options));
-  if (const Status status = lane->recover(); !status.ok()) return status;
+  const Status status =
+      manifest ? lane->take_over(std::move(*manifest), std::move(found)) : lane->create();
+  if (!status.ok()) return status;
   return lane;
 }
 
@@ -20,11 +44,8 @@ std::unique_ptr<Lane> Lane::unusable(Host* host, const LaneOptions& options, Sta
   return lane;
 }
 
-Status Lane::recover() {
+Status Lane::create() {
   SegmentKeeper& keeper = context_.keeper;
-  Result<Manifest> loaded = load_manifest(context_.host->files(), context_.options.folder);
-  if (loaded.ok()) return take_over(std::move(loaded).value());
-  if (loaded.status().code != StatusCode::not_found) return loaded.status();
   if (!context_.options.may_create) {
     return make_status(StatusCode::corruption, "the manifest of a log lane is missing");
   }
@@ -40,15 +61,7 @@ Status Lane::recover() {
   return tail_.open(writer_.synced(), 0);
 }
 
-Status Lane::take_over(Manifest manifest) {
-  if (manifest.lane != context_.options.lane || manifest.segments.empty()) {
-    return make_status(StatusCode::corruption, "a log manifest belongs to another lane");
-  }
-  Result<RecoveredLane> result = recover_lane(context_.host->files(), context_.options.folder,
-                                              manifest, context_.options.kept_bytes,
-                                              context_.options.doubt, context_.options.kept_groups);
-  if (!result.ok()) return result.status();
-  RecoveredLane& found = result.value();
+Status Lane::take_over(Manifest manifest, RecoveredLane found) {
   damage_ = found.damage;
   context_.lost = found.lost;
   context_.max_term = found.max_term;

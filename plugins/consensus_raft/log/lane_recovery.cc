@@ -4,10 +4,14 @@
 
 #include "grey/glue/crc32c.h"
 #include "grey/glue/mark.h"
+#include "log/encryption/run_cipher.h"
 #include "log/segment_scan.h"
 
 namespace grey::raft {
 namespace {
+
+constexpr Status kUndecodableRecord =
+    make_status(StatusCode::incompatible, "cannot decode a log record");
 
 // A place in the lane's log, in order.
 struct Place {
@@ -25,9 +29,10 @@ struct FinalBoundary {
 // the groups. Segments are read twice rather than held in memory.
 class Recovery {
  public:
-  Recovery(Files* files, const std::string& folder, const Manifest& manifest, uint64_t kept_bytes,
-           const std::string& doubt, uint64_t kept_groups)
+  Recovery(Files* files, DataKeys* keys, const std::string& folder, const Manifest& manifest,
+           uint64_t kept_bytes, const std::string& doubt, uint64_t kept_groups)
       : files_(files),
+        cipher_(keys, manifest.lane),
         folder_(folder),
         manifest_(manifest),
         kept_bytes_(kept_bytes),
@@ -35,6 +40,7 @@ class Recovery {
         doubt_(doubt) {}
 
   Status run() {
+    if (const Status status = cipher_.check_keys(manifest_); !status.ok()) return status;
     if (const Status status = load_tail(); !status.ok()) return status;
     if (const Status status = find_end(); !status.ok()) return status;
     for (size_t segment = 0; segment <= lane_.current; ++segment) {
@@ -58,6 +64,10 @@ class Recovery {
       scan.value().cut(cuts_[segment]->offset, cuts_[segment]->crc);
     }
     return scan;
+  }
+
+  static bool is_entry(const RecordView& record) {
+    return record.type == RecordType::entry || record.type == RecordType::carried;
   }
 
   static bool is_state(const RecordView& record) {
@@ -212,12 +222,58 @@ class Recovery {
       WireReader reader(scan.body(batch));
       run_group_ = kNoGroup;
       while (const std::optional<RecordView> record = next_record(&reader)) {
-        if (!build_record(segment, scan, *record)) {
-          return make_status(StatusCode::incompatible, "cannot decode a log record");
+        if (record->type == RecordType::encrypted_run) {
+          const Status status = build_encrypted_run(segment, scan, *record);
+          if (!status.ok()) return status;
+        } else if (!build_record(segment, scan, *record)) {
+          return kUndecodableRecord;
         }
       }
     }
     return ok_status();
+  }
+
+  static uint64_t offset_of(const SegmentScan& scan, const RecordView& record) {
+    return static_cast<uint64_t>(record.body.data - scan.bytes.data()) - kRecordHeaderSize;
+  }
+
+  // The result is valid until the next call.
+  Result<ByteView> decrypt(const SegmentScan& scan, const RecordView& run) {
+    return cipher_.decrypt(run, scan.key.generation, offset_of(scan, run), &plaintext_);
+  }
+
+  Status build_encrypted_run(size_t segment, const SegmentScan& scan, const RecordView& stored) {
+    GREY_MARK("encryption: entries are recovered");
+    const Result<ByteView> records = decrypt(scan, stored);
+    if (!records.ok()) return records.status();
+    RecoveredGroup* group = find(stored.group);
+    if (!group) return kUndecodableRecord;
+    const uint64_t offset = offset_of(scan, stored);
+    if (Place{segment, offset} < boundaries_[stored.group].last_reset) return ok_status();
+    const auto size = static_cast<uint32_t>(kRecordHeaderSize + stored.body.size);
+    const uint32_t crc = crc32c({scan.bytes.data() + offset, size});
+    EntryRun run;
+    WireReader reader(records.value());
+    while (const std::optional<RecordView> record = next_record(&reader)) {
+      std::optional<Entry> entry = get_entry(record->body);
+      if (!is_entry(*record) || !entry) return kUndecodableRecord;
+      if (run.size == 0) {
+        run = {entry->index, entry->timestamp_ms, scan.key.generation, offset, size, crc};
+      }
+      add_entry(group, record->type, std::move(*entry), run);
+    }
+    return reader.done() ? ok_status() : kUndecodableRecord;
+  }
+
+  void add_entry(RecoveredGroup* group, RecordType type, Entry entry, const EntryRun& run) {
+    if (lane_.groups.size() > kept_groups_) {
+      group->set_kept_bytes(kept_bytes_ / lane_.groups.size() * kept_groups_);
+    }
+    if (type == RecordType::entry) {
+      group->add(std::move(entry), run);
+    } else {
+      group->carry(std::move(entry), run);
+    }
   }
 
   bool build_record(size_t segment, const SegmentScan& scan, const RecordView& record) {
@@ -260,15 +316,7 @@ class Recovery {
         std::optional<Entry> entry = get_entry(record.body);
         if (!entry) return false;
         grow_run(scan, record, *entry);
-        if (before_reset) return true;
-        if (lane_.groups.size() > kept_groups_) {
-          group->set_kept_bytes(kept_bytes_ / lane_.groups.size() * kept_groups_);
-        }
-        if (record.type == RecordType::entry) {
-          group->add(std::move(*entry), run_);
-        } else {
-          group->carry(std::move(*entry), run_);
-        }
+        if (!before_reset) add_entry(group, record.type, std::move(*entry), run_);
         return true;
       }
       case RecordType::carried_end: {
@@ -306,7 +354,8 @@ class Recovery {
       Result<std::optional<SegmentStart>> next = start_after(i);
       if (!next.ok()) return next.status();
       const LogEnd from = i == lane_.current ? lane_.end : LogEnd{};
-      note_lost(scan.value(), from, next.value());
+      const Status status = note_lost(scan.value(), from, next.value());
+      if (!status.ok()) return status;
     }
     if (tail_.newest) lost_term_ = std::max(lost_term_, tail_.newest->max_term);
     for (auto& [number, state] : lost_states_) {
@@ -345,7 +394,7 @@ class Recovery {
 
   // The batches that are valid by themselves behind `from`, and how many entries the gaps between
   // them had. `next` is how the segment behind this one begins.
-  void note_lost(const SegmentScan& scan, LogEnd from, const std::optional<SegmentStart>& next) {
+  Status note_lost(const SegmentScan& scan, LogEnd from, const std::optional<SegmentStart>& next) {
     uint64_t missing = 0;
     for (auto at = find_batch(scan, from.offset); at; at = find_batch(scan, from.offset)) {
       const ByteView bytes{scan.bytes.data() + *at, scan.bytes.size() - *at};
@@ -353,7 +402,7 @@ class Recovery {
       const ByteView body{bytes.data + kBatchHeaderSize, header->body_size};
       if (header->entries_before > from.entries) missing += header->entries_before - from.entries;
       lost_term_ = std::max<uint64_t>(lost_term_, header->max_term);
-      note_lost_records(body);
+      if (const Status status = note_lost_batch(scan, body); !status.ok()) return status;
       from = {*at + batch_extent(header->body_size), header->crc,
               header->entries_before + count_entries(body)};
     }
@@ -368,13 +417,27 @@ class Recovery {
       }
     }
     missing_ += missing;
+    return ok_status();
+  }
+
+  Status note_lost_batch(const SegmentScan& scan, ByteView body) {
+    note_lost_records(body);
+    WireReader reader(body);
+    while (const std::optional<RecordView> record = next_record(&reader)) {
+      if (record->type != RecordType::encrypted_run) continue;
+      GREY_MARK("encryption: entries beyond corruption are counted");
+      const Result<ByteView> records = decrypt(scan, *record);
+      if (!records.ok()) return records.status();
+      note_lost_records(records.value());
+    }
+    return ok_status();
   }
 
   void note_lost_records(ByteView body) {
     WireReader reader(body);
     while (const std::optional<RecordView> record = next_record(&reader)) {
       LogPosition& position = seen_[record->group];
-      if (record->type == RecordType::entry || record->type == RecordType::carried) {
+      if (is_entry(*record)) {
         const LogPosition found = get_entry_position(record->body).value_or(LogPosition{});
         position.index = std::max(position.index, found.index);
         position.term = std::max(position.term, found.term);
@@ -401,6 +464,8 @@ class Recovery {
   static constexpr uint64_t kAnyNumber = uint64_t{1} << 40;
 
   Files* files_;
+  RunCipher cipher_;
+  std::vector<uint8_t> plaintext_;
   const std::string& folder_;
   const Manifest& manifest_;
   const uint64_t kept_bytes_;
@@ -422,10 +487,10 @@ class Recovery {
 
 }  // namespace
 
-Result<RecoveredLane> recover_lane(Files* files, const std::string& folder,
+Result<RecoveredLane> recover_lane(Files* files, DataKeys* keys, const std::string& folder,
                                    const Manifest& manifest, uint64_t kept_bytes,
                                    const std::string& doubt, uint64_t kept_groups) {
-  Recovery recovery(files, folder, manifest, kept_bytes, doubt, kept_groups);
+  Recovery recovery(files, keys, folder, manifest, kept_bytes, doubt, kept_groups);
   if (const Status status = recovery.run(); !status.ok()) return status;
   return recovery.take();
 }

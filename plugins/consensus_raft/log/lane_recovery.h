@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "grey/encryption.h"
 #include "log/batch.h"
 #include "log/manifest.h"
 #include "log/recovered_group.h"
@@ -35,7 +36,8 @@ struct RecoveredLane {
 // Fails for a fault of the disk and for records of a newer version; never for damaged bytes. With a
 // `doubt`, see LaneOptions, it counts as damaged at its end where nothing else is wrong.
 // More than `kept_groups` groups share the bytes of that many.
-Result<RecoveredLane> recover_lane(Files* files, const std::string& folder,
+// `keys` is null if encryption is off. Also fails if intact data cannot be decrypted.
+Result<RecoveredLane> recover_lane(Files* files, DataKeys* keys, const std::string& folder,
                                    const Manifest& manifest, uint64_t kept_bytes,
                                    const std::string& doubt = "",
                                    uint64_t kept_groups = UINT64_MAX);

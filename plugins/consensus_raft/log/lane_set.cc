@@ -1,6 +1,7 @@
 #include "log/lane_set.h"
 
 #include <algorithm>
+#include <deque>
 #include <string>
 
 #include "log/log_format.h"
@@ -24,8 +25,8 @@ bool holds_foreign_groups(const Lane& lane, uint32_t index, uint32_t lanes) {
 }
 
 std::unique_ptr<Lane> open_lane(Host* host, const LaneOptions& options, uint32_t lanes,
-                                Status* status) {
-  Result<std::unique_ptr<Lane>> result = Lane::open(host, options);
+                                Result<StoredLane> stored, Status* status) {
+  Result<std::unique_ptr<Lane>> result = Lane::open(host, options, std::move(stored));
   *status = result.status();
   if (result.ok() && holds_foreign_groups(*result.value(), options.lane, lanes)) {
     *status = make_status(StatusCode::corruption, "a log lane holds groups of another lane");
@@ -67,6 +68,7 @@ std::vector<std::unique_ptr<Lane>> without_log(Host* host, uint32_t lanes, Statu
   for (uint32_t i = 0; i < lanes; ++i) {
     LaneOptions lane;
     lane.lane = i;
+    lane.folder = lane_folder(i);
     opened.push_back(Lane::unusable(host, lane, why));
   }
   return opened;
@@ -89,16 +91,25 @@ Result<std::vector<std::unique_ptr<Lane>>> open_lanes(Host* host, const LaneSetO
     if (const Status made = make_folder(host->files()); !made.ok()) lanes = made;
   }
   Status status = lanes.status();
-  std::vector<std::unique_ptr<Lane>> opened;
-  bool has_groups = false;
+  std::vector<LaneOptions> each;
+  std::deque<Result<StoredLane>> stored;
   for (uint32_t i = 0; status.ok() && i < lanes.value(); ++i) {
-    LaneOptions lane = options.each;
+    LaneOptions& lane = each.emplace_back(options.each);
     lane.lane = i;
     lane.folder = lane_folder(i);
     lane.budget_bytes = options.budget_bytes / lanes.value();
     lane.may_create = is_new;
+    const Status read = stored.emplace_back(read_stored_lane(host, lane)).status();
+    if (is_decryption_failure(read)) {
+      set_error(error, "cannot open " + lane.folder + ": " + read.text);
+      return read;
+    }
+  }
+  std::vector<std::unique_ptr<Lane>> opened;
+  bool has_groups = false;
+  for (uint32_t i = 0; status.ok() && i < lanes.value(); ++i) {
     Status one = ok_status();
-    opened.push_back(open_lane(host, lane, lanes.value(), &one));
+    opened.push_back(open_lane(host, each[i], lanes.value(), std::move(stored[i]), &one));
     has_groups = has_groups || !opened.back()->groups().empty();
     // One lane's fault is its replicas' alone; a new or a newer directory is everybody's.
     if (is_new || one.code == StatusCode::incompatible) status = one;

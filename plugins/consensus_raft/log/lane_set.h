@@ -19,7 +19,8 @@ struct LaneSetOptions {
 // Blocks. Damage is logged and marked in the groups; a lane that cannot be opened stands in the
 // list as one that has failed. So do all of them on a node that has joined a cluster and has no
 // list of lanes any more: it may have voted. On failure (of a new node's lanes, or because they
-// were written by a newer version) `error` says what to do.
+// were written by a newer version) `error` says what to do. If any lane cannot be decrypted, it
+// fails with `permission_denied` and changes no lane.
 Result<std::vector<std::unique_ptr<Lane>>> open_lanes(Host* host, const LaneSetOptions& options,
                                                       ErrorText* error);
 

@@ -206,7 +206,7 @@ TEST_F(LaneSpaceTest, ACloseDoesNotWaitForTheDiskToHaveRoom) {
 TEST_F(LaneSpaceTest, WhatIsLetGoOfMakesRoomForTheNextSegmentWhateverElseFails) {
   TestHost host(&world_, 1, &disk_);
   world_.attach(1, &host);
-  SegmentKeeper keeper(&host, "lane", 64 << 10);
+  SegmentKeeper keeper(&host, "lane", 64 << 10, nullptr);
   ASSERT_TRUE(keeper.create(0, 7).ok());
   std::vector<Status> answers;
   keeper.attach(host.loop(0), [&](Status status) { answers.push_back(status); });

@@ -11,6 +11,7 @@ namespace {
 
 constexpr uint32_t kManifestMagic = 0x4D4C5247;  // "GRLM"
 constexpr uint32_t kManifestVersion = 1;
+constexpr uint32_t kEncryptedManifestVersion = 2;  // adds SegmentInfo::oldest_key
 // Twenty bytes for each segment, twice: the greatest budget in the smallest segments, and more.
 constexpr uint64_t kManifestLimit = 256 << 20;
 constexpr uint64_t kZeroChunk = 256 << 10;
@@ -29,7 +30,8 @@ Result<Manifest> decode_manifest(ByteView bytes) {
   if (reader.number<uint32_t>() != kManifestMagic) {
     return make_status(StatusCode::corruption, "a log manifest has a wrong magic number");
   }
-  if (reader.number<uint32_t>() > kManifestVersion) {
+  const auto version = reader.number<uint32_t>();
+  if (version > kEncryptedManifestVersion) {
     return make_status(StatusCode::incompatible, "the log was written by a newer version");
   }
   Manifest manifest;
@@ -42,6 +44,7 @@ Result<Manifest> decode_manifest(ByteView bytes) {
     segment.generation = reader.number<uint64_t>();
     segment.size = reader.number<uint64_t>();
     segment.file = reader.number<uint32_t>();
+    if (version == kEncryptedManifestVersion) segment.oldest_key = reader.number<uint64_t>();
     manifest.segments.push_back(segment);
   }
   const uint64_t size = bytes.size - reader.remaining();
@@ -119,9 +122,11 @@ Result<Manifest> load_manifest(Files* files, const std::string& folder, bool* wh
 }
 
 Status store_manifest(Files* files, const std::string& folder, const Manifest& manifest) {
+  const bool has_keys = std::ranges::any_of(
+      manifest.segments, [](const SegmentInfo& segment) { return segment.oldest_key != 0; });
   ByteWriter out;
   out.put(kManifestMagic);
-  out.put(kManifestVersion);
+  out.put(has_keys ? kEncryptedManifestVersion : kManifestVersion);
   out.put(manifest.lane);
   out.put(manifest.salt);
   out.put(manifest.next_generation);
@@ -130,16 +135,22 @@ Status store_manifest(Files* files, const std::string& folder, const Manifest& m
     out.put(segment.generation);
     out.put(segment.size);
     out.put(segment.file);
+    if (has_keys) out.put(segment.oldest_key);
   }
   out.put(crc32c(out.view()));
   return replace_file(files, folder, manifest_path(folder), out.view());
 }
 
-Status write_out(Files* files, const std::string& folder, const std::string& path, uint64_t size) {
+Status write_out(Files* files, const std::string& folder, const std::string& path, uint64_t size,
+                 OldContent old_content) {
   Result<Ref<File>> file = open_file(files, path, kFileCreate);
   if (!file.ok()) return file.status();
   uint64_t written = 0;
   if (const Status status = file.value()->size(&written); !status.ok()) return status;
+  if (old_content == OldContent::erase) {
+    size = std::max(size, written);
+    written = 0;
+  }
   const std::vector<uint8_t> zeros(kZeroChunk);
   while (written < size) {
     const uint64_t chunk = std::min(kZeroChunk, size - written);

@@ -15,6 +15,9 @@ struct SegmentInfo {
   uint64_t generation = 0;  // rises along the list
   uint64_t size = 0;        // of the file, all of it written out
   uint32_t file = 0;        // stands in its name
+  // The data key that was active when the file was last all zeros. It holds nothing under an
+  // earlier key, not even beyond the segment's end. 0: it may hold plaintext.
+  uint64_t oldest_key = 0;
 
   friend bool operator==(const SegmentInfo&, const SegmentInfo&) = default;
 };
@@ -50,9 +53,11 @@ Copies copies_in(ByteView file);
 Status replace_file(Files* files, const std::string& folder, const std::string& path,
                     ByteView content);
 
-// Makes sure that the file exists and that all of its `size` bytes were written once, durably. What
-// stands in it already stays.
-Status write_out(Files* files, const std::string& folder, const std::string& path, uint64_t size);
+enum class OldContent : uint8_t { keep, erase };
+
+// Makes sure that the file exists and that all of its `size` bytes were written once, durably.
+Status write_out(Files* files, const std::string& folder, const std::string& path, uint64_t size,
+                 OldContent old_content = OldContent::keep);
 
 }  // namespace grey::raft
 

@@ -3,28 +3,6 @@
 namespace grey::raft {
 namespace {
 
-// Writes a record's header and, at the end of its scope, its size.
-class RecordScope {
- public:
-  RecordScope(RecordType type, uint32_t group, ByteWriter* out) : out_(out) {
-    out->put(static_cast<uint8_t>(type));
-    out->put(kRecordVersion);
-    out->put(uint16_t{0});
-    out->put(group);
-    size_at_ = out->size();
-    out->put(uint32_t{0});
-  }
-  ~RecordScope() {
-    out_->put_at(size_at_, static_cast<uint32_t>(out_->size() - size_at_ - sizeof(uint32_t)));
-  }
-  RecordScope(const RecordScope&) = delete;
-  RecordScope& operator=(const RecordScope&) = delete;
-
- private:
-  ByteWriter* out_;
-  size_t size_at_;
-};
-
 void put_hard_state_body(const HardState& state, ByteWriter* out) {
   out->put(state.term.value());
   out->put(state.vote.value());
@@ -136,8 +114,8 @@ std::optional<RecordView> next_record(WireReader* reader) {
   reader->number<uint16_t>();
   const auto group = reader->number<uint32_t>();
   const ByteView body = reader->bytes();
-  const bool known =
-      version == kRecordVersion && type >= 1 && type <= static_cast<uint8_t>(RecordType::removed);
+  const bool known = version == kRecordVersion && type >= 1 &&
+                     type <= static_cast<uint8_t>(RecordType::encrypted_run);
   if (!reader->ok() || !known) {
     reader->spoil();  // not finished, for good
     return std::nullopt;

@@ -23,6 +23,7 @@ enum class RecordType : uint8_t {
   carried = 9,       // an entry written again; counts once a carried_end of its group follows
   carried_end = 10,  // the entries carried before, up to an index, are all there is of the log
   removed = 11,      // as group_state, of a replica that was removed: it has no log any more
+  encrypted_run = 12,  // entries or carried entries of one group; see encryption/run_cipher.h
 };
 
 inline constexpr uint8_t kRecordVersion = 1;
@@ -47,6 +48,28 @@ struct GroupState {
     return removed && boundary.position == LogPosition{} &&
            boundary.configuration == Configuration{};
   }
+};
+
+// Writes a record's header and, at the end of its scope, its size.
+class RecordScope {
+ public:
+  RecordScope(RecordType type, uint32_t group, ByteWriter* out) : out_(out) {
+    out->put(static_cast<uint8_t>(type));
+    out->put(kRecordVersion);
+    out->put(uint16_t{0});
+    out->put(group);
+    size_at_ = out->size();
+    out->put(uint32_t{0});
+  }
+  ~RecordScope() {
+    out_->put_at(size_at_, static_cast<uint32_t>(out_->size() - size_at_ - sizeof(uint32_t)));
+  }
+  RecordScope(const RecordScope&) = delete;
+  RecordScope& operator=(const RecordScope&) = delete;
+
+ private:
+  ByteWriter* out_;
+  size_t size_at_;
 };
 
 void put_segment_start(const SegmentStart& start, ByteWriter* out);

@@ -68,6 +68,7 @@ Status SegmentKeeper::adopt(Manifest manifest, size_t current, bool damaged) {
     next_file_ = std::max(next_file_, info.file + 1);
   for (size_t i = 0; i < manifest.segments.size(); ++i) {
     const SegmentInfo& info = manifest.segments[i];
+    files_.track(info);
     if (i <= current) {
       Result<Ref<File>> file = open_segment(info.file);
       if (file.status().code == StatusCode::not_found) {
@@ -111,7 +112,7 @@ void SegmentKeeper::remove_orphans() {
     if (name.rfind("segment-", 0) != 0) continue;
     if (std::find(listed.begin(), listed.end(), path) == listed.end()) {
       GREY_MARK("segments: a file that no manifest lists is removed");
-      (void)host_->files()->remove(path.c_str());
+      files_.remove(path);
     }
   }
 }
@@ -123,9 +124,7 @@ Status SegmentKeeper::set_aside() {
   Status status = store_manifest(host_->files(), folder_, manifest_with(nullptr));
   if (!status.ok()) return status;
   for (const SegmentInfo& info : aside) {
-    const std::string path = segment_path(folder_, info.file);
-    const std::string name = folder_ + "/damaged-" + std::to_string(info.generation);
-    status = host_->files()->rename(path.c_str(), name.c_str());
+    status = files_.set_aside(info);
     if (!status.ok() && status.code != StatusCode::not_found) return status;
   }
   return host_->files()->sync_directory(folder_.c_str());
@@ -134,7 +133,7 @@ Status SegmentKeeper::set_aside() {
 Status SegmentKeeper::prepare_blocking(uint64_t min_size) {
   uint64_t new_bytes = 0;
   const SegmentInfo info = choose(min_size, &new_bytes);
-  Status status = write_out(host_->files(), folder_, segment_path(folder_, info.file), info.size);
+  Status status = files_.prepare(info);
   if (!status.ok()) return status;
   status = store_manifest(host_->files(), folder_, manifest_with(&info));
   if (!status.ok()) return status;
@@ -189,6 +188,27 @@ void SegmentKeeper::remove_spare_files() {
   start_job();
 }
 
+bool SegmentKeeper::has_outdated(const std::vector<SegmentInfo>& files) const {
+  return std::ranges::any_of(files, [this](const SegmentInfo& info) { return is_outdated(info); });
+}
+
+bool SegmentKeeper::is_up_to_date() const {
+  return !busy_ && unremoved_.empty() && !has_outdated(free_) && !has_outdated(leaving_) &&
+         !has_outdated(manifest_with(next_ ? &next_->info : nullptr).segments);
+}
+
+void SegmentKeeper::replace_outdated_spares() {
+  if (busy_ || !next_) return;
+  if (is_outdated(next_->info)) {
+    free_.push_back(next_->info);
+    next_.reset();
+    prepare(free_.back().size);  // the writer may already count on that much space
+  } else if (has_outdated(free_)) {
+    GREY_MARK("encryption: outdated spare files are deleted");
+    remove_spare_files();
+  }
+}
+
 // Small at first, so that an idle data directory stays small, doubling up to the size configured.
 uint64_t SegmentKeeper::usual_size() const {
   uint64_t size = std::min(segment_size_, kFirstSegmentSize);
@@ -201,6 +221,7 @@ uint64_t SegmentKeeper::usual_size() const {
 SegmentInfo SegmentKeeper::choose(uint64_t min_size, uint64_t* new_bytes) {
   SegmentInfo info;
   info.generation = manifest_.next_generation++;
+  info.oldest_key = active_key();
   info.size = round_up(std::max(usual_size(), min_size));
   *new_bytes = info.size;
   if (free_.empty()) {
@@ -231,6 +252,7 @@ void SegmentKeeper::start_job() {
   if (next_ && next_->info.size >= wanted_size_) wanted_size_ = 0;
   if (wanted_size_ == 0 && !drop_wanted_) return;
   auto job = std::make_shared<Job>();
+  job->removes = std::exchange(unremoved_, {});
   if (wanted_size_ != 0) {
     if (next_) GREY_MARK("segments: the next one is too small for what waits");
     if (next_) {  // too small for what waits
@@ -259,6 +281,7 @@ void SegmentKeeper::start_job() {
   if (taken) return;
   // The workers' queue is full: as if the disk had no room, the lane asks again.
   job->status = make_status(StatusCode::busy);
+  unremoved_ = std::move(job->removes);
   post(loop_, [this, job] { job_done(job); });
 }
 
@@ -273,10 +296,7 @@ void SegmentKeeper::carry_out(Job* job) {
         !job->take_as_it_is()) {
       job->status = make_status(StatusCode::no_space, "cannot allocate a log segment", ENOSPC);
     }
-    if (job->status.ok()) {
-      job->status =
-          write_out(files, folder_, segment_path(folder_, job->next.file), job->next.size);
-    }
+    if (job->status.ok()) job->status = files_.prepare(job->next);
   }
   // What is let go of may be what the next segment needs.
   const bool only_drops = job->status.code == StatusCode::no_space && !job->leaving.empty();
@@ -295,10 +315,7 @@ void SegmentKeeper::carry_out(Job* job) {
     // Nobody has anything in it, and what of it was written lacks elsewhere.
     job->removes.push_back(job->next.file);
   }
-  for (const uint32_t file : job->removes) {
-    // A file that stays only takes room.
-    (void)files->remove(segment_path(folder_, file).c_str());
-  }
+  for (const uint32_t file : job->removes) files_.remove(segment_path(folder_, file));
 }
 
 void SegmentKeeper::close(std::function<void()> done) {
@@ -323,6 +340,7 @@ void SegmentKeeper::job_done(const std::shared_ptr<Job>& job) {
     // Nothing of it counts: it is asked for again, with another generation.
     const uint64_t old_bytes = job->next.size - job->new_bytes;
     if (job->prepares && old_bytes != 0) {
+      // Without a key, because it may not have been zeroed.
       free_.push_back({job->next.generation, old_bytes, job->next.file});
     }
   }

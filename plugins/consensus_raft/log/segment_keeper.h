@@ -12,6 +12,7 @@
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
 #include "log/batch.h"
+#include "log/encryption/segment_files.h"
 #include "log/manifest.h"
 
 namespace grey::raft {
@@ -24,8 +25,15 @@ struct Segment {
 // Opened blocking by open(); afterwards everything on the lane's loop.
 class SegmentKeeper {
  public:
-  SegmentKeeper(Host* host, std::string folder, uint64_t segment_size)
-      : host_(host), folder_(std::move(folder)), segment_size_(segment_size) {}
+  // `keys` is borrowed, and null if encryption is off.
+  SegmentKeeper(Host* host, std::string folder, uint64_t segment_size, DataKeys* keys)
+      : host_(host),
+        folder_(std::move(folder)),
+        segment_size_(segment_size),
+        keys_(keys),
+        files_(host->files(), folder_, keys) {}
+
+  const SegmentFiles& files() const { return files_; }
 
   // --- Blocking, before attach().
 
@@ -70,11 +78,20 @@ class SegmentKeeper {
   // Deletes the files kept for reuse, provided that the next segment is ready.
   void remove_spare_files();
 
+  // Whether encryption is on and the file may hold plaintext or data under an old key.
+  bool is_outdated(const SegmentInfo& info) const { return info.oldest_key != active_key(); }
+  // Whether no file is outdated and no job is in progress.
+  bool is_up_to_date() const;
+  // Starts to replace the prepared segment if it is outdated, or else to delete outdated spares.
+  void replace_outdated_spares();
+
   // Begins no more work; calls `done` when none is under way.
   void close(std::function<void()> done);
 
  private:
   struct Job;
+  uint64_t active_key() const { return keys_ ? keys_->active_key() : 0; }
+  bool has_outdated(const std::vector<SegmentInfo>& files) const;
   uint64_t usual_size() const;
   // `new_bytes`: how much of it is not on the disk yet.
   SegmentInfo choose(uint64_t min_size, uint64_t* new_bytes);
@@ -88,6 +105,8 @@ class SegmentKeeper {
   Host* host_;
   std::string folder_;
   uint64_t segment_size_;
+  DataKeys* keys_;
+  SegmentFiles files_;
   Loop* loop_ = nullptr;
   std::function<void(Status)> ready_;
   Manifest manifest_;  // its list of segments is empty; they stand below
@@ -96,6 +115,7 @@ class SegmentKeeper {
   std::vector<SegmentInfo> free_;     // files that no stored manifest lists
   std::vector<SegmentInfo> leaving_;  // dropped, but still listed
   std::vector<SegmentInfo> damaged_;  // after damage, see adopt()
+  std::vector<uint32_t> unremoved_;   // files of a job that no worker took
   uint32_t next_file_ = 1;
   uint64_t wanted_size_ = 0;  // of the segment to prepare; 0: none is wanted
   bool drop_wanted_ = false;

@@ -40,6 +40,10 @@ bool SegmentReclaimer::enough_kept(uint64_t kept) const {
   const bool wants_one = writer_->short_of_space() && lane_->keeper.spare_files() == 0 &&
                          writer_->pending_drops() == 0;
   if (kept > lane_->options.budget_bytes / 2 || wants_one) return false;
+  if (rewriter_->wants_oldest_released() &&
+      (!rewriter_->waits_for_followers() || oldest_is_replicated())) {
+    return false;
+  }
   if (retention_ == LogRetention::unreplicated) return !oldest_is_replicated();
   return retention_ == LogRetention::budget;
 }
@@ -58,7 +62,7 @@ bool SegmentReclaimer::oldest_is_replicated() const {
 
 // Moves every group's boundary behind the oldest segment, if all of them allow it.
 bool SegmentReclaimer::compact_oldest(uint64_t kept) {
-  if (lane_->groups.empty()) return false;
+  if (lane_->groups.empty() && !rewriter_->wants_oldest_released()) return false;
   const uint64_t generation = lane_->keeper.segments()[writer_->pending_drops()].info.generation;
   std::vector<std::pair<LaneGroup*, LogIndex>> moves;
   std::vector<LaneGroup*> pins;
@@ -83,6 +87,8 @@ bool SegmentReclaimer::compact_oldest(uint64_t kept) {
     GREY_MARK("reclaim: a group pins the oldest segment");
     if (carrying_helps(kept, pins)) {
       for (LaneGroup* group : pins) carrier_->begin(group);
+    } else if (rewriter_->wants_oldest_released()) {
+      rewriter_->unpin(pins);
     }
   }
   if (!pins.empty() || !allowed) return false;
@@ -92,7 +98,9 @@ bool SegmentReclaimer::compact_oldest(uint64_t kept) {
     ++group->changes;
     put_boundary(group->number, RecordType::boundary, group->state.boundary, &writer_->bytes());
   }
-  if (moves.empty()) {
+  if (lane_->groups.empty()) {
+    writer_->add_notice({});  // the drop needs a batch
+  } else if (moves.empty()) {
     GREY_MARK("reclaim: a segment in which nobody had anything");
     // A record that says nothing new keeps the order: first durable, then dropped.
     const LaneGroup& any = *lane_->groups.begin()->second;

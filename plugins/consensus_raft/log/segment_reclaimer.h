@@ -5,6 +5,7 @@
 
 #include <vector>
 
+#include "log/encryption/lane_rewriter.h"
 #include "log/entry_carrier.h"
 #include "log/log_retention.h"
 
@@ -12,8 +13,9 @@ namespace grey::raft {
 
 class SegmentReclaimer {
  public:
-  SegmentReclaimer(LaneContext* lane, BatchWriter* writer, EntryCarrier* carrier)
-      : lane_(lane), writer_(writer), carrier_(carrier) {}
+  SegmentReclaimer(LaneContext* lane, BatchWriter* writer, EntryCarrier* carrier,
+                   LaneRewriter* rewriter)
+      : lane_(lane), writer_(writer), carrier_(carrier), rewriter_(rewriter) {}
 
   // Lets go of as much as there is too much of and the groups allow.
   void run();
@@ -31,6 +33,7 @@ class SegmentReclaimer {
   LaneContext* lane_;
   BatchWriter* writer_;
   EntryCarrier* carrier_;
+  LaneRewriter* rewriter_;
   LogRetention retention_ = LogRetention::budget;
   // When it has looked last:
   uint64_t generation_ = 0;

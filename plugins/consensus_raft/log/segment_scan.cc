@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "grey/glue/ref.h"
+#include "log/encryption/run_cipher.h"
 
 namespace grey::raft {
 namespace {
@@ -37,6 +38,7 @@ uint64_t count_entries(ByteView body) {
   WireReader reader(body);
   while (const std::optional<RecordView> record = next_record(&reader)) {
     if (record->type == RecordType::entry) ++count;
+    if (record->type == RecordType::encrypted_run) count += encrypted_entry_count(record->body);
   }
   return count;
 }

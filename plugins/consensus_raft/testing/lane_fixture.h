@@ -50,6 +50,7 @@ class LaneTest : public ::testing::Test {
   Status try_open() {
     retired_.push_back(std::move(lane_));
     host_ = std::make_unique<TestHost>(&world_, 1, &disk_);
+    host_->data_keys = data_keys_;
     world_.attach(1, host_.get());
     Result<std::unique_ptr<Lane>> opened = Lane::open(host_.get(), options_);
     if (!opened.ok()) return opened.status();
@@ -119,6 +120,7 @@ class LaneTest : public ::testing::Test {
   }
 
   LaneOptions options_;
+  Object* data_keys_ = nullptr;  // for the next open()
   TestWorld world_;
   TestDisk disk_;
   std::vector<std::unique_ptr<TestHost>> retired_hosts_;

@@ -116,6 +116,7 @@ class TestHost final : public Host,
   uint32_t resets = 0;                 // of links
   std::vector<std::string> log_lines;  // warnings and errors
   bool joined = true;                  // the node has its number already
+  Object* data_keys = nullptr;         // borrowed; enables encryption
 
   uint32_t number() const { return number_; }
   uint64_t boot_nonce() const { return boot_nonce_; }
@@ -131,7 +132,9 @@ class TestHost final : public Host,
   void deliver(const PeerInfo& from, uint32_t channel, uint32_t route, Buffer payload);
 
   // --- Host
-  Object* query(const char*) noexcept override { return nullptr; }
+  Object* query(const char* id) noexcept override {
+    return data_keys ? data_keys->query(id) : nullptr;
+  }
   void retain() noexcept override {}
   void release() noexcept override {}
   uint32_t loop_count() noexcept override { return static_cast<uint32_t>(loops_.size()); }

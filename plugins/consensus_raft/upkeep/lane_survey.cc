@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "log/encryption/run_cipher.h"
 #include "log/log_format.h"
+#include "log/segment_scan.h"
 #include "upkeep/lane_search.h"
 
 namespace grey::raft {
@@ -13,7 +15,8 @@ constexpr char kIncomplete[] = "an earlier segment may be missing";
 
 class Survey {
  public:
-  Survey(Files* files, uint32_t lane, uint32_t lanes) : files_(files), lanes_(lanes) {
+  Survey(Files* files, DataKeys* keys, uint32_t lane, uint32_t lanes)
+      : files_(files), keys_(keys), lanes_(lanes) {
     result_.lane = lane;
     result_.folder = lane_folder(lane);
   }
@@ -46,7 +49,11 @@ class Survey {
     result_.manifest = manifest;
     result_.doubt = doubt;
     Result<RecoveredLane> found =
-        recover_lane(files_, result_.folder, result_.manifest, 0, result_.doubt);
+        recover_lane(files_, keys_, result_.folder, result_.manifest, 0, result_.doubt);
+    if (is_authentication_failure(found.status()) && has_foreign_groups(manifest)) {
+      result_.gone = true;
+      return ok_status();
+    }
     if (!found.ok()) return found.status();
     result_.found = std::move(found).value();
     for (auto& [number, group] : result_.found.groups) {
@@ -54,6 +61,19 @@ class Survey {
       if (number % lanes_ != result_.lane) result_.gone = true;  // the files of another lane
     }
     return ok_status();
+  }
+
+  // The lane number is authenticated, so the files of another lane cannot be decrypted here.
+  bool has_foreign_groups(const Manifest& manifest) {
+    const Result<SegmentScan> scan =
+        scan_segment(files_, result_.folder, manifest.salt, manifest.segments.back());
+    for (size_t batch = 0; scan.ok() && batch < scan.value().batches.size(); ++batch) {
+      WireReader reader(scan.value().body(batch));
+      while (const std::optional<RecordView> record = next_record(&reader)) {
+        if (record->type == RecordType::group_state) return record->group % lanes_ != result_.lane;
+      }
+    }
+    return false;
   }
 
   // There is no list that could be right.
@@ -82,6 +102,7 @@ class Survey {
     result_.lane = as_stored.lane;
     result_.folder = as_stored.folder;
     const Status status = read(manifest, "");
+    if (is_decryption_failure(status)) return status;
     if (status.ok() && !result_.gone && result_.found.damage.empty()) {
       result_.list_lost = true;
       result_.list_problem = "does not match the segments on disk";
@@ -92,14 +113,15 @@ class Survey {
   }
 
   Files* files_;
+  DataKeys* keys_;
   const uint32_t lanes_;
   LaneSurvey result_;
 };
 
 }  // namespace
 
-Result<LaneSurvey> survey_lane(Files* files, uint32_t lane, uint32_t lanes) {
-  Survey survey(files, lane, lanes);
+Result<LaneSurvey> survey_lane(Files* files, DataKeys* keys, uint32_t lane, uint32_t lanes) {
+  Survey survey(files, keys, lane, lanes);
   if (const Status status = survey.run(); !status.ok()) return status;
   LaneSurvey result = survey.take();
   return result;

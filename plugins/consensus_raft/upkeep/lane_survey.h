@@ -24,8 +24,8 @@ struct LaneSurvey {
 };
 
 // `lanes`: how many the log has. Fails for a fault of the disk, and `incompatible` for what a newer
-// version wrote.
-Result<LaneSurvey> survey_lane(Files* files, uint32_t lane, uint32_t lanes);
+// version wrote. `permission_denied`: it cannot be decrypted with `keys`, which may be null.
+Result<LaneSurvey> survey_lane(Files* files, DataKeys* keys, uint32_t lane, uint32_t lanes);
 
 }  // namespace grey::raft
 

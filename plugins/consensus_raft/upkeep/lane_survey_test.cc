@@ -27,7 +27,7 @@ class LaneSurveyTest : public LaneTest {
     kill();
   }
   LaneSurvey survey() {
-    Result<LaneSurvey> result = survey_lane(retired_hosts_.back()->files(), 0, 1);
+    Result<LaneSurvey> result = survey_lane(retired_hosts_.back()->files(), nullptr, 0, 1);
     EXPECT_TRUE(result.ok()) << describe(result.status());
     return std::move(result).value();
   }

@@ -63,7 +63,8 @@ Status RemainingLog::read(RemainsReader* reader) noexcept {
     if (lane.gone) continue;
     // This time with all entries.
     Result<RecoveredLane> found =
-        recover_lane(host_->files(), lane.folder, lane.manifest, UINT64_MAX, lane.doubt);
+        recover_lane(host_->files(), query_interface<DataKeys>(host_).get(), lane.folder,
+                     lane.manifest, UINT64_MAX, lane.doubt);
     if (!found.ok()) return found.status();
     for (auto& [number, group] : found.value().groups) {
       (void)group.finish();
@@ -76,6 +77,11 @@ Status RemainingLog::read(RemainsReader* reader) noexcept {
 Status RemainingLog::begin_anew(const GroupOptions* groups, uint32_t count) noexcept {
   const Result<uint32_t> lanes = load_log_format(host_->files());
   if (!lanes.ok()) return lanes.status();
+  for (uint32_t lane = 0; lane < lanes.value(); ++lane) {
+    const LaneOptions options{.lane = lane, .folder = lane_folder(lane), .kept_bytes = 0};
+    const Status status = read_stored_lane(host_, options).status();
+    if (is_decryption_failure(status)) return status;
+  }
   for (uint32_t lane = 0; lane < lanes.value(); ++lane) {
     std::vector<const GroupOptions*> here;
     for (uint32_t i = 0; i < count; ++i) {

@@ -88,9 +88,10 @@ Status LogUpkeep::survey(Examiner* examiner, ErrorText* error) {
   }
   uint32_t count = lanes.ok() ? lanes.value() : count_lanes();
   if (count == 0) count = std::max(DriverOptions::from(host_).lanes, 4u);
+  const auto keys = query_interface<DataKeys>(host_);
   for (uint32_t lane = 0; lane < count; ++lane) {
     examiner->progress("consensus log", lane, count);
-    Result<LaneSurvey> found = survey_lane(host_->files(), lane, count);
+    Result<LaneSurvey> found = survey_lane(host_->files(), keys.get(), lane, count);
     if (!found.ok()) return explain(error, lane_folder(lane), found.status());
     lanes_.push_back(std::move(found).value());
   }
