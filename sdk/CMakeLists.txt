@@ -31,6 +31,11 @@ if(GREY_BUILD_TESTS)
   set_target_properties(template_membership PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
   grey_check_plugin(template_membership)
 
+  add_library(template_key_provider MODULE template/key_provider/plugin.cc)
+  target_link_libraries(template_key_provider PRIVATE grey::sdk)
+  set_target_properties(template_key_provider PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
+  grey_check_plugin(template_key_provider source=${PROJECT_SOURCE_DIR}/tests/sdk/master_keys.txt)
+
   add_library(template_consensus MODULE
               template/consensus/disk_watch.cc template/consensus/log_check.cc template/consensus/log_file.cc
               template/consensus/plugin.cc template/consensus/replica.cc)

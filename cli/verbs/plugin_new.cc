@@ -14,17 +14,28 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kKinds[] = {"storage",   "api",        "metrics",
-                                  "transport", "membership", "consensus"};
+constexpr const char* kKinds[] = {"storage",    "api",       "metrics",     "transport",
+                                  "membership", "consensus", "key_provider"};
 constexpr size_t kLongestName = 31;  // what a descriptor has room for
 constexpr const char* kTargetsOfCMake[] = {"all", "clean", "help", "install", "package", "test"};
 // Only those that are valid plugin names; see docs/formats/data-directory.md.
-constexpr const char* kDataDirEntries[] = {"identity", "quarantine", "reserve", "service_kv"};
+constexpr const char* kDataDirEntries[] = {"identity", "keyring", "quarantine", "reserve",
+                                           "service_kv"};
 // Each is KIND_NAME, and is installed as KIND_NAME.so.
-constexpr std::string_view kShippedPlugins[] = {
-    "api_etcd",        "api_http",           "api_resp",      "consensus_raft",
-    "membership_swim", "metrics_prometheus", "service_kv",    "storage_lmdb",
-    "storage_memory",  "storage_rocksdb",    "transport_tcp", "transport_tls"};
+constexpr std::string_view kShippedPlugins[] = {"api_etcd",
+                                                "api_http",
+                                                "api_resp",
+                                                "consensus_raft",
+                                                "key_provider_command",
+                                                "key_provider_file",
+                                                "membership_swim",
+                                                "metrics_prometheus",
+                                                "service_kv",
+                                                "storage_lmdb",
+                                                "storage_memory",
+                                                "storage_rocksdb",
+                                                "transport_tcp",
+                                                "transport_tls"};
 
 // Installed beside the programs; the package of plugin authors has it.
 fs::path template_folder() {
@@ -86,7 +97,7 @@ void warn_of_shipped_name(Context& context, const std::string& name) {
   for (const std::string_view file : kShippedPlugins) {
     if (name == file) {
       context.err() << "warning: installing this plugin would overwrite Grey's " << file << ".so\n";
-    } else if (name == file.substr(file.find('_') + 1)) {
+    } else if (name == file.substr(file.rfind('_') + 1)) {
       context.err() << "warning: Grey's " << file << ".so is also named '" << name
                     << "'; greyd refuses two plugins of that name if they are of the same kind or "
                        "both selected\n";
@@ -100,7 +111,7 @@ int plugin_new(Context& context) {
   if (std::find(std::begin(kKinds), std::end(kKinds), kind) == std::end(kKinds)) {
     throw Failure(kUsage, "no template for plugin kind '" + escape_for_display(kind) +
                               "' (available: storage, api, metrics, transport, membership, "
-                              "consensus)");
+                              "consensus, key_provider)");
   }
   if (name.size() > kLongestName ||
       !std::regex_match(name, std::regex("[a-z][a-z0-9]*(_[a-z0-9]+)*"))) {
@@ -138,7 +149,7 @@ int plugin_new(Context& context) {
 
 Command plugin_new_command() {
   return {.words = {"plugin", "new"},
-          .arguments = "storage|api|metrics|transport|membership|consensus NAME",
+          .arguments = "storage|api|metrics|transport|membership|consensus|key_provider NAME",
           .min_arguments = 2,
           .max_arguments = 2,
           .summary = "Create a plugin project from a template",
@@ -151,7 +162,8 @@ Command plugin_new_command() {
                        {"greyctl plugin new api my_protocol", "a line-based protocol"},
                        {"greyctl plugin new membership my_detector",
                         "a failure detector with a static member list and heartbeats"},
-                       {"greyctl plugin new consensus my_log", "a durable single-replica log"}},
+                       {"greyctl plugin new consensus my_log", "a durable single-replica log"},
+                       {"greyctl plugin new key_provider my_keys", "a source of master keys"}},
           .run = plugin_new};
 }
 

@@ -39,11 +39,12 @@ if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)
     check/consensus/disk_checks.cc check/consensus/history.cc check/consensus/membership_checks.cc
     check/consensus/model_group.cc check/consensus/model_machine.cc check/consensus/model_snapshot.cc
     check/consensus/peer_links.cc check/consensus/random_check.cc check/consensus/replica.cc
-    check/consensus/replication_checks.cc check/consensus/rules.cc)
+    check/consensus/replication_checks.cc check/consensus/rules.cc
+    check/key_provider/provider_checks.cc check/key_provider/provider_run.cc)
   find_package(Boost 1.81 REQUIRED COMPONENTS json)
   find_package(OpenSSL 3.0 REQUIRED)
   target_link_libraries(greyd-plugin-check PRIVATE grey::testkit grey::testkit_sim OpenSSL::SSL
-                                                   grey_credentials_testing grey::common Boost::json)
+                                                   grey_credentials_testing grey::cipher grey::common Boost::json)
   target_include_directories(greyd-plugin-check PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   # greyctl plugin test runs it.
   install(TARGETS greyd-plugin-check RUNTIME DESTINATION lib/grey COMPONENT dev)

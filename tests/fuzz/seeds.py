@@ -9,6 +9,7 @@ TREE = pathlib.Path(__file__).resolve().parents[2]
 FILES = {
     "backup": ["tests/compat/*/*.snap"],
     "config": ["config/grey*.yaml", "kernel/config/testdata/*.yaml"],
+    "master_keys": ["tests/sdk/master_keys.txt"],
 }
 OPERATIONS = [
     {"put": {"key": "a", "value": "1", "ttl": "5s"}}, {"get": {"key_base64": "/w=="}}, {"delete": {"key": "a"}},

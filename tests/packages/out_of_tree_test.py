@@ -85,26 +85,31 @@ class OutOfTree(AccessTest):
             status, output = self.configure_project(request, *missing)
             self.assertEqual(status, 0, output)
         for component, message in (("credentials", "needs OpenSSL 3"), ("backup", "needs zstd"),
-                                   ("comon", "does not exist")):
+                                   ("cipher", "needs OpenSSL 3"), ("comon", "does not exist")):
             status, output = self.configure_project(f"REQUIRED COMPONENTS {component}", *missing)
             self.assertNotEqual(status, 0, output)
             self.assertIn(f"The component {component} {message}", output)
 
     def test_clusters_run_on_the_results(self):
         loaded = set()
-        for engine, tls in (("rocksdb", False), ("lmdb", True), ("memory", False)):
+        for engine, tls, provider in (("rocksdb", False, "file"), ("lmdb", True, None), ("memory", False, None),
+                                      ("rocksdb", False, "command")):
             with self.subTest(engine=engine, tls=tls):
-                cluster = self.start_nodes(engine, tls)
+                cluster = self.start_nodes(engine, tls, provider)
                 self.write_and_read(cluster)
                 loaded |= self.loaded_files(cluster.nodes[0])
                 for node in cluster.nodes:
                     self.assertEqual(node.stop(PATIENCE_S), 0, node.log())
         self.assertEqual(loaded, {self.plugin_directory / name for name in self.shipped})
 
-    def start_nodes(self, engine, tls):
+    def start_nodes(self, engine, tls, provider):
         cluster = AccessCluster(3)
         self.addCleanup(cluster.close)
         cluster.replace["engine: rocksdb"] = f"engine: {engine}"
+        if provider:
+            keys = os.path.join(built.TREE, "tests/sdk/master_keys.txt")
+            cluster.options[provider] = {"path": keys} if provider == "file" else {"command": ["cat", keys]}
+            cluster.configure = lambda _, sections: sections.update(security={"encryption": {"key_provider": provider}})
         if tls:
             ca = Authority(os.path.join(cluster.directory, "ca"))
 

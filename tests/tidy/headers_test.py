@@ -31,7 +31,7 @@ def folders_of(path):
     """Where includes of this file are looked for: the SDK, and what its own part may include."""
     parts = path.split("/")
     folders = ["sdk/include", "sdk/credentials/include", "sdk/credentials", "sdk/backup/include",
-               "sdk/backup", "sdk/common/include"]
+               "sdk/backup", "sdk/common/include", "sdk/cipher/include"]
     if parts[0] == "plugins":
         folders += ["/".join(parts[:2]), "sdk/testkit/include", "plugins/storage_memory"]
     elif parts[0] == "kernel":

@@ -9,6 +9,8 @@ ROOT = Path(__file__).resolve().parents[2]
 
 # Configuration selects plugins, so it names them: the keys' defaults, and the settings of `greyd --dev`.
 CONFIGURATION = {"config/config_keys.cc", "daemon/dev_node.cc"}
+# The key providers' names, which occur in most messages about files and commands.
+ORDINARY_WORDS = {"file", "command"}
 # String literals that contain a plugin's name for another reason.
 EXCEPTIONS = {
     "command_line.cc": r".*, and etcd on 127\.0\.0\.1:2379 .*",  # the help of --dev
@@ -27,7 +29,7 @@ def shipped_plugins():
     listed = (ROOT / "plugins/CMakeLists.txt").read_text(encoding="utf-8")
     directories = [path.parent.name for path in ROOT.glob("plugins/*_*/plugin.cc")
                    if re.search(rf"\b{re.escape(path.parent.name)}\b", listed)]
-    return {*directories, *(name.split("_", 1)[1] for name in directories)}
+    return {*directories, *(name.rsplit("_", 1)[1] for name in directories)} - ORDINARY_WORDS
 
 
 def findings(path, source, names):

@@ -14,7 +14,7 @@ from coroutines import SERVICE, check_callbacks, check_coroutines
 # What a folder's files may include besides their own folder and the C++ and system libraries.
 # sdk stands on nothing; kernel and plugins on the sdk; a plugin on no other plugin; the CLI on the
 # descriptor's layout and on what judges certificates.
-KERNEL = re.compile(r"^(config|plugin|host|peers|daemon|offline)/")
+KERNEL = re.compile(r"^(config|plugin|host|peers|daemon|offline|encryption)/")
 SDK = re.compile(r"^grey/")
 
 # Within a plugin, where its README says so: what stands below does not know what stands above.
@@ -23,7 +23,7 @@ LAYERS = {
     "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "lease", "watch", "control", "split",
                            "backup", "hot", "reserved",
                            "cluster", "events", "sampling", "diagnostics", "upkeep", "recovery", "quota",
-                           "versioned", "access"],
+                           "versioned", "access", "encryption"],
 }
 
 # The directories of api_resp group files by feature, so its layers are assigned per file, lowest first.
@@ -120,9 +120,11 @@ def check_includes(root, path, text):
         elif include == "testing/test_authority.h" and (is_test or path.startswith("sdk/testkit/check/")):
             continue  # sdk/credentials: certificates for everybody's tests
         elif SDK.match(include):
-            testkit = include.startswith("grey/testkit/")
+            testkit = include.startswith(("grey/testkit/", "grey/cipher/fake_"))
             if testkit and not (is_test or path.startswith(("sdk/testkit/", "tests/"))):
                 yield where + f'"{include}": only tests stand on the testkit'
+            if include.startswith("grey/cipher/") and path.startswith("sdk/include/"):
+                yield where + f'"{include}" needs OpenSSL, and the SDK\'s core must not'
             if top == "cli" and not re.match(r"grey/((plugin|kv_versioned)\.h|glue/(duration|wire)\.h|common/|credentials/|backup/)", include):
                 yield where + f'"{include}": the CLI speaks HTTP and knows no more of the SDK than plugin.h, keyspace limits, durations, byte encoding and the internal libraries'
         elif top == "sdk":
@@ -258,6 +260,8 @@ PLANTED = {
     "kernel/plugin/x.cc": ('#include "service.h"\n', "the kernel includes itself"),
     "sdk/include/grey/x.h": ('#ifndef GREY_X_H_\n#include "host/x.h"\n', "the SDK stands on nothing"),
     "cli/x.cc": ('#include "grey/host.h"\n', "no more of the SDK"),
+    "plugins/a/keys.cc": ('#include "grey/cipher/fake_data_keys.h"\n', "only tests"),
+    "sdk/include/grey/glue/keys.h": ('#include "grey/cipher/record_cipher.h"\n', "needs OpenSSL"),
     "plugins/a/draft.cc": ('#include "grey/draft/peers.h"\n', "is a draft header"),
     "sdk/include/grey/glue/draft.h": ('#ifndef GREY_D_H_\n#include "grey/draft/peers.h"\n', "is a draft header"),
     "plugins/a/z.cc": ('#include "../b/only_in_b.h"\n', "climbs out"),

@@ -13,10 +13,12 @@ add_wrong_plugin(wrong_transport wrong_transport.cc)
 add_wrong_plugin(wrong_membership wrong_membership.cc)
 target_link_libraries(wrong_membership PRIVATE membership_swim_objects)
 add_wrong_plugin(wrong_api wrong_api.cc)
+add_wrong_plugin(wrong_key_provider wrong_key_provider.cc)
+target_include_directories(wrong_key_provider PRIVATE ${PROJECT_SOURCE_DIR}/sdk/testkit/include)
 add_test(NAME wrong_plugins_test
          COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/wrong_plugins_test.py
                  $<TARGET_FILE:greyd-plugin-check> $<TARGET_FILE:kept_storage> $<TARGET_FILE:wrong_transport>
-                 $<TARGET_FILE:wrong_membership> $<TARGET_FILE:wrong_api>)
+                 $<TARGET_FILE:wrong_membership> $<TARGET_FILE:wrong_api> $<TARGET_FILE:wrong_key_provider>)
 set_tests_properties(wrong_plugins_test PROPERTIES TIMEOUT 600 LABELS unit)
 add_dependencies(wrong_api product)  # its check runs in greyd
 

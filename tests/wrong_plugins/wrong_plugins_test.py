@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """greyctl plugin test passes a plugin that is right, and says of each wrong one what is wrong with it:
-wrong_plugins_test.py CHECK STORAGE TRANSPORT MEMBERSHIP API"""
+wrong_plugins_test.py CHECK STORAGE TRANSPORT MEMBERSHIP API KEY_PROVIDER"""
 import os
 import re
 import subprocess
@@ -95,6 +95,21 @@ WRONG_API = [
     ("crashes", "strangers", r"greyd logged: the plugin wrong has ended the process: Aborted"),
     ("waits-for-idlers", "idlers", r"greyd did not exit on SIGTERM"),
 ]
+WRONG_KEY_PROVIDER = [
+    ("uses-files", "lifecycle", r"fetch_keys\(\) called Host::files\(\)"),
+    ("stops-late", "lifecycle", r"stop\(\) must complete once, before it returns"),
+    ("hangs", "keys", r"did not return within 2 s"),
+    ("too-many", "keys", r"succeeded with 17 keys"),
+    ("unstable", "keys", r"the keys changed between fetches"),
+    ("logs-keys", "secrecy", r"contains key material"),
+    ("caches", "rotation", r"did not pass the new key and then the old one"),
+    ("oldest-first", "rotation", r"did not pass the new key and then the old one"),
+    ("default-key", "failures", r"succeeded with a missing source"),
+    ("hides-failure", "failures", r"succeeded with 0 keys"),
+    ("hides-reason", "failures", r"left ErrorText empty"),
+    ("partial", "failures", r"failed, but passed keys"),
+    ("quotes-keys", "failures", r"contains key material"),
+]
 
 
 def check(*words):
@@ -131,6 +146,26 @@ class WrongPlugins(unittest.TestCase):
         # Until greyd serves, and until what does not come is given up.
         self.find_each(WRONG_API, API, "--say", "hello", patience=15)
 
+    def test_each_fault_of_a_key_provider_is_named(self):
+        words = (KEY_PROVIDER, "path=" + os.path.join(os.path.dirname(__file__), "../sdk/master_keys.txt"))
+        self.assertIn(" 0 wrong, 0 skipped", check(*words)[1])
+        for fault, name, sentence in WRONG_KEY_PROVIDER:
+            with self.subTest(fault):
+                patience = "2" if fault == "hangs" else "60"
+                status, output = check("--only", name, "--patience", patience, *words, f"fault={fault}")
+                self.assertEqual(status, 1, output)
+                self.assertRegex(output, sentence)
+                self.assertNotIn("0a0b0c0d", output, "the report shows a key")
+
+    def test_an_engine_that_only_claims_to_encrypt_is_found(self):
+        provided, claimed = (name.ljust(40, b"\0") for name in (b"grey.storage/1", b"grey.storage_encryption/1"))
+        with open(STORAGE, "rb") as honest, tempfile.NamedTemporaryFile(dir=os.path.dirname(STORAGE)) as patched:
+            patched.write(honest.read().replace(provided + bytes(40), provided + claimed))
+            patched.flush()
+            status, output = check("--only", "encryption", patched.name)
+        self.assertEqual(status, 1, output)
+        self.assertIn("has a key or value in plaintext", output)
+
     def find_each(self, wrong, plugin, *words, patience=2):
         for fault, name, sentence in wrong:
             with self.subTest(fault, check=name):
@@ -164,5 +199,5 @@ class WrongPlugins(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    STORAGE, TRANSPORT, MEMBERSHIP, API = sys.argv[2:]
+    STORAGE, TRANSPORT, MEMBERSHIP, API, KEY_PROVIDER = sys.argv[2:]
     unittest.main(argv=sys.argv[:1])

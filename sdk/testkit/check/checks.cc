@@ -2,6 +2,7 @@
 
 #include "api/protections.h"
 #include "consensus/suite.h"
+#include "key_provider/provider_checks.h"
 #include "memberships.h"
 #include "servers.h"
 #include "transports.h"
@@ -38,6 +39,7 @@ std::vector<Check> storage_checks() {
       {"chance", "random operations match a reference model", check_chance},
       {"kills", "a killed process loses only the latest batches", check_kills},
       {"full-disk", "a full disk rejects writes without corrupting data", check_full_disk},
+      {"encryption", "files hold no plaintext, and an unknown key is refused", check_encryption},
   };
 }
 
@@ -128,6 +130,7 @@ const std::vector<Suite>& all_suites() {
       {"transport", true, transport_checks()},
       {"membership", true, membership_checks()},
       {"consensus", true, consensus_checks()},
+      {"key_provider", false, key_provider::provider_checks()},
       {"api", false, api_checks()},
       {"metrics", false, server_checks(),
        "GET /metrics HTTP/1.1\r\nHost: check\r\nConnection: close\r\n\r\n"}};

@@ -62,6 +62,7 @@ void check_syncs(const Job& job);
 void check_homes(const Job& job);
 void check_readers(const Job& job);
 void check_damage(const Job& job);
+void check_encryption(const Job& job);
 // corruption.cc
 void check_corruption(const Job& job);
 // kills.cc

@@ -36,9 +36,17 @@ std::string quote(std::string_view bytes) {
   return text.insert(text.size() - 1, "...") + " (" + std::to_string(bytes.size()) + " bytes)";
 }
 
+bool provides(const Job& job, std::string_view interface_id) {
+  for (const char* provided : job.plugin.descriptor->provides) {
+    if (provided == interface_id) return true;
+  }
+  return false;
+}
+
 Engine::Engine(const Job& job) : job_(job), host_(job.folder) {
   host_.settings = job.plugin.options(job.settings);
   host_.on_log = [notes = job.notes](std::string_view line) { notes->log(line); };
+  if (job.data_keys) host_.abilities[DataKeys::kInterfaceId] = job.data_keys;
   notes().asks("grey_plugin_create");
   ErrorText error = empty_error_text();
   plugin_ = Ref<Plugin>::adopt(job.plugin.create(&host_, &error));

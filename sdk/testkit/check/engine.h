@@ -11,6 +11,7 @@
 
 #include "answers.h"
 #include "api/samples.h"
+#include "grey/encryption.h"
 #include "grey/testkit/fake_host.h"
 #include "grey/testkit/sim_plugin.h"
 #include "notes.h"
@@ -30,7 +31,11 @@ struct Job {
   std::string request;            // what a client of the plugin says, if that is known
   api::Samples samples;
   Notes* notes = nullptr;
+  DataKeys* data_keys = nullptr;  // enables encryption at rest
 };
+
+// Whether the plugin's descriptor lists the interface in `provides`.
+bool provides(const Job& job, std::string_view interface_id);
 
 // In a process that may end: whatever is not as grey/storage.h says ends it with a sentence.
 class Engine {
@@ -40,6 +45,7 @@ class Engine {
   // An orderly end.
   ~Engine();
 
+  Plugin* plugin() { return plugin_.get(); }
   Storage& storage() { return *storage_; }
   FakeHost& host() { return host_; }
   Loop* loop() { return host_.loop(0); }

@@ -63,7 +63,7 @@ int list_checks(const Wish& wish) {
   boost::json::array checks;
   for (const Suite& suite : all_suites()) {
     for (const Check& check : suite.checks) {
-      if (!wish.json) std::printf("%-10s %-11s %s\n", suite.kind, check.name, check.promise);
+      if (!wish.json) std::printf("%-12s %-11s %s\n", suite.kind, check.name, check.promise);
       checks.push_back(boost::json::object{
           {"kind", suite.kind}, {"name", check.name}, {"promise", check.promise}});
     }

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "checks.h"
+#include "grey/cipher/fake_data_keys.h"
 #include "grey/offline.h"
 #include "trial.h"
 
@@ -39,6 +40,7 @@ class Attempt {
   explicit Attempt(const Job& job, Object* offline = nullptr) : job_(job), host_(job.folder) {
     host_.settings = job.plugin.options(job.settings);
     host_.on_log = [notes = job.notes](std::string_view line) { notes->log(line); };
+    if (job.data_keys) host_.abilities[DataKeys::kInterfaceId] = job.data_keys;
     if (offline) host_.abilities[OfflineHost::kInterfaceId] = offline;
     job_.notes->asks("grey_plugin_create");
     ErrorText error = empty_error_text();
@@ -68,6 +70,29 @@ class Attempt {
   FakeHost host_;
   Ref<Plugin> plugin_;
 };
+
+void require_encrypted_files(Trial& trial, const Ops& ops) {
+  for (const auto& [name, bytes] : files_in(trial.job().folder)) {
+    for (const Op& op : ops) {
+      if (bytes.find(op.key) != std::string::npos || bytes.find(op.value) != std::string::npos) {
+        trial.wrong("with encryption enabled, \"" + name + "\" has a key or value in plaintext");
+      }
+    }
+  }
+}
+
+void require_usage(Trial& trial) {
+  const auto files = query_interface<StorageEncryption>(trial.engine().plugin());
+  if (!files) trial.wrong("the plugin's query() does not return StorageEncryption");
+  EncryptionUsage usage{};
+  usage.struct_size = sizeof(usage);
+  trial.engine().notes().asks("encryption_usage");
+  const Status status = files->encryption_usage(&usage);
+  if (!status.ok()) trial.wrong("encryption_usage returned " + describe(status));
+  if (usage.plaintext_bytes != 0 || usage.old_key_bytes != 0 || usage.active_key_bytes == 0) {
+    trial.wrong("encryption_usage does not report all data of a new engine under the active key");
+  }
+}
 
 }  // namespace
 
@@ -173,6 +198,48 @@ void check_damage(const Job& job) {
       job.notes->wrong("with a corrupt \"" + name + "\" start() returned " +
                        describe(attempt.status) + " and left ErrorText empty");
     }
+  }
+}
+
+void check_encryption(const Job& job) {
+  if (!job.keeps) job.notes->skip("the engine is volatile");
+  if (!provides(job, StorageEncryption::kInterfaceId)) {
+    job.notes->skip("the engine does not support encryption at rest");
+  }
+  cipher::FakeDataKeys keys(1);
+  Job encrypted = job;
+  encrypted.data_keys = &keys;
+  // Text without repetitions, so that compression does not hide it.
+  const Ops ops = {put("Zq7xK2mWv9Lp", "h4TnB8cYr1Gd"), put("u5JfE3sNa6Xo", "Rk0wVi7DyM2b")};
+  {
+    Trial trial(encrypted);
+    trial.open(kPartition);
+    trial.write(kPartition, {ops[0]});
+    trial.flush();
+    require_encrypted_files(trial, ops);
+    require_usage(trial);
+    keys.rotate();
+    trial.write(kPartition, {ops[1]});
+    trial.flush();
+    trial.restart();
+    require_encrypted_files(trial, ops);
+  }
+  {
+    cipher::FakeDataKeys other_keys(2);
+    Job foreign = job;
+    foreign.data_keys = &other_keys;
+    const Attempt attempt(foreign);
+    const Status status = attempt.status;
+    if (status.ok() || status.code == StatusCode::corruption || attempt.reason.empty()) {
+      job.notes->wrong("with an unknown data key, start() returned " + describe(status) +
+                       "; it must fail with an ErrorText, and must not report corruption");
+    }
+  }
+  Engine engine(encrypted);
+  engine.open(kPartition);
+  for (const Op& op : ops) {
+    if (engine.get(kPartition, op.key) == op.value) continue;
+    job.notes->wrong("a start with an unknown data key destroyed data");
   }
 }
 

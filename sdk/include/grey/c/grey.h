@@ -80,6 +80,15 @@ struct grey_datagram;
 struct grey_resolve_done;
 struct grey_net;
 struct grey_crowd_acceptor;
+struct grey_master_key_receiver;
+struct grey_key_provider;
+struct grey_data_keys;
+struct grey_encryption_usage;
+struct grey_encrypted_files;
+struct grey_storage_encryption;
+struct grey_consensus_encryption;
+struct grey_key_state;
+struct grey_key_rotation;
 struct grey_file;
 struct grey_file_visitor;
 struct grey_files;
@@ -1065,6 +1074,114 @@ struct grey_crowd_acceptor_functions {
 };
 struct grey_crowd_acceptor {
   const struct grey_crowd_acceptor_functions *functions;
+};
+
+#define GREY_ENCRYPTION_KEY_BYTES 32
+
+#define GREY_MAX_MASTER_KEYS 16
+
+struct grey_master_key_receiver_functions {
+  void *(*extension)(struct grey_master_key_receiver *self, const char *interface_id);
+  void (*on_master_key)(struct grey_master_key_receiver *self, const uint8_t *key);
+};
+struct grey_master_key_receiver {
+  const struct grey_master_key_receiver_functions *functions;
+};
+
+#define GREY_KEY_PROVIDER_ID "grey.key_provider/1"
+struct grey_key_provider_functions {
+  struct grey_object *(*query)(struct grey_key_provider *self, const char *interface_id);
+  void (*retain)(struct grey_key_provider *self);
+  void (*release)(struct grey_key_provider *self);
+  struct grey_status (*fetch_keys)(struct grey_key_provider *self, struct grey_master_key_receiver
+      *receiver, struct grey_error_text *error);
+};
+struct grey_key_provider {
+  const struct grey_key_provider_functions *functions;
+};
+
+#define GREY_DATA_KEYS_ID "grey.host.data_keys/1"
+struct grey_data_keys_functions {
+  struct grey_object *(*query)(struct grey_data_keys *self, const char *interface_id);
+  void (*retain)(struct grey_data_keys *self);
+  void (*release)(struct grey_data_keys *self);
+  uint64_t (*active_key)(struct grey_data_keys *self);
+  struct grey_status (*derive_key)(struct grey_data_keys *self, uint64_t key_id, struct
+      grey_byte_view salt, const char *purpose, uint8_t *out);
+  void (*fill_random)(struct grey_data_keys *self, uint8_t *out, uint64_t size);
+};
+struct grey_data_keys {
+  const struct grey_data_keys_functions *functions;
+};
+
+struct grey_encryption_usage {
+  uint32_t struct_size;
+  uint32_t rewriting;
+  uint64_t plaintext_bytes;
+  uint64_t old_key_bytes;
+  uint64_t active_key_bytes;
+  char obstacle[512];
+};
+
+struct grey_encrypted_files_functions {
+  struct grey_object *(*query)(struct grey_encrypted_files *self, const char *interface_id);
+  void (*retain)(struct grey_encrypted_files *self);
+  void (*release)(struct grey_encrypted_files *self);
+  struct grey_status (*encryption_usage)(struct grey_encrypted_files *self, struct
+      grey_encryption_usage *out);
+  struct grey_status (*start_rewrite)(struct grey_encrypted_files *self);
+};
+struct grey_encrypted_files {
+  const struct grey_encrypted_files_functions *functions;
+};
+
+#define GREY_STORAGE_ENCRYPTION_ID "grey.storage_encryption/1"
+struct grey_storage_encryption_functions {
+  struct grey_object *(*query)(struct grey_storage_encryption *self, const char *interface_id);
+  void (*retain)(struct grey_storage_encryption *self);
+  void (*release)(struct grey_storage_encryption *self);
+  struct grey_status (*encryption_usage)(struct grey_storage_encryption *self, struct
+      grey_encryption_usage *out);
+  struct grey_status (*start_rewrite)(struct grey_storage_encryption *self);
+};
+struct grey_storage_encryption {
+  const struct grey_storage_encryption_functions *functions;
+};
+
+#define GREY_CONSENSUS_ENCRYPTION_ID "grey.consensus_encryption/1"
+struct grey_consensus_encryption_functions {
+  struct grey_object *(*query)(struct grey_consensus_encryption *self, const char *interface_id);
+  void (*retain)(struct grey_consensus_encryption *self);
+  void (*release)(struct grey_consensus_encryption *self);
+  struct grey_status (*encryption_usage)(struct grey_consensus_encryption *self, struct
+      grey_encryption_usage *out);
+  struct grey_status (*start_rewrite)(struct grey_consensus_encryption *self);
+};
+struct grey_consensus_encryption {
+  const struct grey_consensus_encryption_functions *functions;
+};
+
+struct grey_key_state {
+  uint32_t struct_size;
+  uint32_t data_keys;
+  uint64_t active_key;
+  uint64_t active_since_unix_ms;
+  uint64_t quarantine_bytes;
+  char provider[32];
+  char master_key[24];
+};
+
+#define GREY_KEY_ROTATION_ID "grey.host.key_rotation/1"
+struct grey_key_rotation_functions {
+  struct grey_object *(*query)(struct grey_key_rotation *self, const char *interface_id);
+  void (*retain)(struct grey_key_rotation *self);
+  void (*release)(struct grey_key_rotation *self);
+  void (*key_state)(struct grey_key_rotation *self, struct grey_key_state *out);
+  struct grey_status (*rotate_keys)(struct grey_key_rotation *self, uint32_t dry_run, struct
+      grey_key_state *out, struct grey_error_text *error);
+};
+struct grey_key_rotation {
+  const struct grey_key_rotation_functions *functions;
 };
 
 #define GREY_FILE_CREATE 1

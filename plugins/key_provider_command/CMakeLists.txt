@@ -1,0 +1,15 @@
+if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
+  cmake_minimum_required(VERSION 3.25)
+  project(key_provider_command LANGUAGES CXX)
+  find_package(GreyDistributed REQUIRED)
+endif()
+
+grey_add_plugin(key_provider_command ENTRY plugin.cc
+  SOURCES child_process.cc command_provider.cc redaction.cc spawn_program.cc LIBRARIES ${CMAKE_DL_LIBS})
+
+if(NOT GREY_BUILD_TESTS)
+  return()
+endif()
+grey_add_test(key_provider_command_test SOURCES command_provider_test.cc
+  LIBRARIES key_provider_command_objects grey::testkit LABELS unit asan)
+grey_check_plugin(key_provider_command command=cat,${PROJECT_SOURCE_DIR}/tests/sdk/master_keys.txt)

@@ -1,0 +1,14 @@
+if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
+  cmake_minimum_required(VERSION 3.25)
+  project(key_provider_file LANGUAGES CXX)
+  find_package(GreyDistributed REQUIRED)
+endif()
+
+grey_add_plugin(key_provider_file ENTRY plugin.cc SOURCES file_provider.cc)
+
+if(NOT GREY_BUILD_TESTS)
+  return()
+endif()
+grey_add_test(key_provider_file_test SOURCES file_provider_test.cc
+  LIBRARIES key_provider_file_objects grey::testkit LABELS unit asan)
+grey_check_plugin(key_provider_file path=${PROJECT_SOURCE_DIR}/tests/sdk/master_keys.txt)

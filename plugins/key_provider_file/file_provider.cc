@@ -1,0 +1,103 @@
+#include "file_provider.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+
+#include "grey/glue/master_keys.h"
+
+namespace grey::key_file {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The functions that return a string return the reason for a failure, or "".
+
+std::string resolve_credential(std::string& path) {
+  if (path.find('/') != std::string::npos) return {};
+  if (std::strspn(path.c_str(), "0123456789abcdefABCDEF") >= kEncryptionKeyBytes) {
+    return "plugins.options.file.path looks like a key; set it to the path of a file with the key";
+  }
+  const char* directory = std::getenv("CREDENTIALS_DIRECTORY");
+  if (!directory || *directory == '\0') {
+    return "cannot read the master key from the systemd credential " + path +
+           ": CREDENTIALS_DIRECTORY is not set. Add LoadCredential=" + path +
+           ":FILE to the unit, or set plugins.options.file.path to an absolute path. Outside "
+           "systemd, as for greyctl fsck, set CREDENTIALS_DIRECTORY to a directory that contains " +
+           path;
+  }
+  path = fs::path(directory) / path;
+  return {};
+}
+
+std::string read_descriptor(int fd, SecretBuffer& text) {
+  struct stat info = {};
+  if (::fstat(fd, &info) != 0) return std::strerror(errno);
+  if (!S_ISREG(info.st_mode)) return "it is not a regular file";
+  while (text.available() != 0) {
+    const ssize_t got = ::read(fd, text.tail(), text.available());
+    if (got == 0) break;
+    if (got < 0 && errno != EINTR) return std::strerror(errno);
+    if (got > 0) text.commit(static_cast<size_t>(got));
+  }
+  return {};
+}
+
+std::string read_file(const std::string& path, SecretBuffer& text) {
+  // Without O_NONBLOCK, opening a FIFO waits for a writer.
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+  if (fd < 0) return std::strerror(errno);
+  std::string problem = read_descriptor(fd, text);
+  ::close(fd);
+  return problem;
+}
+
+bool is_inside(const fs::path& file, const fs::path& directory) {
+  std::error_code error;
+  const fs::path inner = fs::canonical(file, error);
+  const fs::path outer = fs::canonical(directory, error);
+  return !error &&
+         std::mismatch(outer.begin(), outer.end(), inner.begin(), inner.end()).first == outer.end();
+}
+
+void warn_if_exposed(Host* host, const std::string& path) {
+  struct stat info = {};
+  if (::stat(path.c_str(), &info) == 0 && (info.st_mode & S_IROTH) != 0) {
+    log_line(host, LogLevel::warning, "the master key file ", path,
+             " is world-readable; restrict it with chmod o-rwx");
+  }
+  const char* data_dir = host->config()->text("node.data_dir");
+  if (data_dir && is_inside(path, data_dir)) {
+    log_line(host, LogLevel::warning, "the master key file ", path,
+             " is inside the data directory, so anyone with that disk can decrypt the data; move "
+             "the file to another disk");
+  }
+}
+
+}  // namespace
+
+Status FileProvider::fetch_keys(MasterKeyReceiver* receiver, ErrorText* error) noexcept {
+  std::string path = host()->config()->text("path");  // the descriptor has a default
+  if (const std::string problem = resolve_credential(path); !problem.empty()) {
+    set_error(error, problem);
+    return make_status(StatusCode::invalid_argument);
+  }
+  SecretBuffer text(kMaxKeyTextBytes + 1);  // the extra byte reveals a file that is too large
+  if (const std::string problem = read_file(path, text); !problem.empty()) {
+    set_error(error, "cannot read the master key file " + path + ": " + problem);
+    return make_status(StatusCode::io_error);
+  }
+  if (const std::string problem = parse_master_keys(text.text(), receiver); !problem.empty()) {
+    set_error(error, "the master key file " + path + " is invalid: " + problem);
+    return make_status(StatusCode::invalid_argument);
+  }
+  warn_if_exposed(host(), path);
+  return ok_status();
+}
+
+}  // namespace grey::key_file

@@ -1,0 +1,14 @@
+cmake_minimum_required(VERSION 3.25)
+project(my_plugin LANGUAGES CXX)
+find_package(GreyDistributed REQUIRED)
+enable_testing()
+
+grey_add_plugin(my_plugin ENTRY plugin.cc)
+
+# A key for the tests and cluster.sh. It is not secure: create real keys with `openssl rand -hex 32`.
+string(SHA256 key my_plugin)
+file(WRITE ${CMAKE_BINARY_DIR}/test.key "${key}\n")
+
+add_test(NAME suite COMMAND greyctl plugin test $<TARGET_FILE:my_plugin> source=${CMAKE_BINARY_DIR}/test.key)
+add_test(NAME cluster COMMAND ${CMAKE_SOURCE_DIR}/cluster.sh
+                              "greyctl kv put a b && greyctl encryption rotate && greyctl kv get a")
