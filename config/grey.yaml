@@ -138,6 +138,14 @@ security:
     # Default: the value of security.mtls.enabled. Allowed: true or false. Since 0.1.
     #verify_client: true
 
+  # Encryption at rest.
+  encryption:
+    # The plugin that supplies the master key: file, command or your own. Setting it encrypts this
+    # node's data directory, which cannot be undone.
+    # Default: none (no encryption at rest). Allowed: a plugin's name, 1 to 64 of A-Z a-z 0-9 _ -
+    # after a letter. Since 0.4.
+    #key_provider: file
+
 # Plugins to load. The defaults suit most deployments.
 plugins:
   # Additional plugin directories, searched after the default one.

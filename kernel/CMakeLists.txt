@@ -10,6 +10,7 @@ add_subdirectory(host)
 add_subdirectory(peers)
 add_subdirectory(plugin)
 add_subdirectory(daemon)
+add_subdirectory(encryption)
 add_subdirectory(offline)
 
 # Apart from main.cc, since the manual page is made from it, too.

@@ -24,6 +24,7 @@
 #include "daemon/runtime_sizing.h"
 #include "daemon/service_access.h"
 #include "daemon/shown_settings.h"
+#include "encryption/node_encryption.h"
 #include "host/log_text.h"
 #include "host/own_addresses.h"
 #include "host/standard_streams.h"
@@ -91,7 +92,31 @@ ConfigResult load_for_reload(const std::string& file, const std::string& plugin_
   if (!loaded.ok()) return loaded;
   const Registry registry = Registry::scan(loaded.config->plugins.path, ::geteuid());
   const Composition composition = compose(*loaded.config, registry);
-  return composition.ok() ? loaded : ConfigResult{std::nullopt, composition.errors};
+  const std::vector<ConfigError> errors =
+      composition.ok() ? encryption_conflicts(*loaded.config) : composition.errors;
+  return errors.empty() ? loaded : ConfigResult{std::nullopt, errors};
+}
+
+// The systemd unit restarts greyd only after the first of these.
+int exit_status_of(const KeyError& error) {
+  if (error.cause == KeyError::Cause::transient) return kExitFailure;
+  return error.cause == KeyError::Cause::data ? kExitData : kExitConfig;
+}
+
+// An unavailable key is only a warning, since a shell may lack the service's credentials.
+std::vector<ConfigError> check_keys(const Config& config, const std::vector<PluginFile>& plugins,
+                                    std::vector<std::string>* warnings) {
+  if (!find_key_provider(plugins)) return {};
+  LogOptions options;
+  options.level = grey::LogLevel::warning;
+  LogSink log_sink(options);
+  const KeyError error = NodeEncryption(config, plugins, log_sink).fetch_and_check();
+  if (!error) return {};
+  if (error.cause == KeyError::Cause::transient) {
+    warnings->push_back("the master key was not verified: " + error.message);
+    return {};
+  }
+  return {config.source.error_at("security.encryption.key_provider", error.message)};
 }
 
 int run_node(const Config& config, const Registry& registry, const Composition& composition,
@@ -115,6 +140,13 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
     log_sink.write(grey::LogLevel::error, "greyd", "cannot start: " + error);
     return status;
   };
+  const auto fail_for_key = [&](const KeyError& problem) {
+    error = problem.message;
+    return fail(exit_status_of(problem));
+  };
+  // Opening the directory writes to it, so the keys are checked first.
+  NodeEncryption encryption(config, composition.plugins, log_sink);
+  if (const KeyError problem = encryption.fetch_and_check()) return fail_for_key(problem);
   bool in_vain = false;
   const std::unique_ptr<DataDir> data_dir =
       DataDir::open(config.node.data_dir, version, engines_of(config), &error, &in_vain);
@@ -124,10 +156,16 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
   const std::unique_ptr<NodeIdentity> identity =
       NodeIdentity::load(*data_dir, config, version, &error);
   if (!identity) return fail(kExitData);
+  KeyManager* const keys = encryption.keys();
+  if (const KeyError problem = keys ? keys->start() : KeyError{}) return fail_for_key(problem);
   configure_allocator(config.runtime.memory_bytes);
   Daemon daemon({config, composition.plugins, version, log_sink, *data_dir, *identity, descriptors,
-                 check_plugins, give_back_memory, on_ready, config_file});
-  return daemon.run();
+                 check_plugins, give_back_memory, on_ready, config_file, keys});
+  const int status = daemon.run();
+  const std::string missing_key = keys && status != 0 ? keys->missing_key_problem() : "";
+  if (missing_key.empty()) return status;
+  log_sink.write(grey::LogLevel::error, "greyd", missing_key);
+  return kExitData;
 }
 
 int check_and_run(const CommandLine& command, const ConfigResult& loaded,
@@ -139,7 +177,8 @@ int check_and_run(const CommandLine& command, const ConfigResult& loaded,
   Composition composition = compose(config, registry);
   if (!composition.ok()) return refuse(composition.errors);
   warn_of_no_break_spaces(config, &composition.warnings);
-  const std::vector<ConfigError> conflicts = data_conflicts(config);
+  std::vector<ConfigError> conflicts = data_conflicts(config);
+  if (conflicts.empty()) conflicts = encryption_conflicts(config);
   if (!conflicts.empty()) return refuse(conflicts);
   const DescriptorBudget descriptors(raise_file_limit());
   const std::string too_few = descriptors.problem(static_cast<uint32_t>(config.runtime.loops),
@@ -152,6 +191,8 @@ int check_and_run(const CommandLine& command, const ConfigResult& loaded,
   const CredentialCheck credentials = check_credentials(config, SystemClock().wall_ms());
   if (!credentials.errors.empty()) return refuse(credentials.errors);
   if (command.action == CommandLine::Action::check) {
+    const auto key_errors = check_keys(config, composition.plugins, &composition.warnings);
+    if (!key_errors.empty()) return refuse(key_errors);
     print_composition(command.config_file, config, composition.plugins);
     const std::vector<std::string> access = service_access_warnings(config, composition.plugins);
     for (const auto* warnings :

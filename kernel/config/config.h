@@ -75,9 +75,13 @@ struct Config {
     bool enabled = false;
     bool verify_client = false;
   };
+  struct Encryption {
+    std::string key_provider;  // empty: no encryption at rest
+  };
   struct Security {
     Tls tls;
     Mtls mtls;
+    Encryption encryption;
   };
   struct Plugins {
     std::vector<std::string> path;  // in order of search; the installed directory comes first

@@ -21,6 +21,7 @@ constexpr SectionSpec kSections[] = {
     {"security", "Encryption and authentication."},
     {"security.tls", "TLS for all connections."},
     {"security.mtls", "Mutual TLS between nodes."},
+    {"security.encryption", "Encryption at rest."},
     {"plugins", "Plugins to load. The defaults suit most deployments."},
     {"log", "Logging to standard error."},
     {"runtime", "Threads, memory and I/O."},
@@ -252,6 +253,14 @@ const KeySpec kKeys[] = {
      .example = "true",
      .doc = "Whether to verify certificates on incoming peer connections.",
      .slot = [](Config& c) -> bool& { return c.security.mtls.verify_client; }},
+    {.name = "security.encryption.key_provider",
+     .type = ValueType::name,
+     .default_note = "none (no encryption at rest)",
+     .example = "file",
+     .since = "0.4",
+     .doc = "The plugin that supplies the master key: file, command or your own. Setting it "
+            "encrypts this node's data directory, which cannot be undone.",
+     .slot = [](Config& c) -> std::string& { return c.security.encryption.key_provider; }},
 
     {.name = "plugins.path",
      .type = ValueType::path,

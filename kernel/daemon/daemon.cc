@@ -140,6 +140,7 @@ NodeServices Daemon::make_services() {
   services.secrets = &secrets_;
   services.notices = &notices_;
   services.inspection = &inspection_;
+  services.keys = parts_.keys;
   services.meter = metrics_.meter();
   services.metrics_hub = metrics_.hub();
   services.log_sink = &parts_.log_sink;
@@ -211,14 +212,19 @@ void Daemon::start() {
 bool Daemon::load_plugin_at(size_t index, std::string* error) {
   const PluginFile& file = parts_.plugins[index];
   const std::string name = file.descriptor.name;
-  const PluginEntry entry = load_plugin(file, error);
-  if (!entry) return false;
-  note_plugin_code(name, reinterpret_cast<const void*>(entry));
   const auto& options = parts_.config.plugins.options;
   const auto given = options.find(name);
   const PluginOptions* own = given == options.end() ? nullptr : &given->second;
   const std::vector<OptionSpec> specs = option_specs(file.descriptor);
   inspection_.add_settings(shown_settings(name, specs, own));
+  if (&file == find_key_provider(parts_.plugins)) {
+    // It runs already. It stays out of plugins_, so interface_of() never offers the master key.
+    log(grey::LogLevel::info, "loaded " + describe(file));
+    return true;
+  }
+  const PluginEntry entry = load_plugin(file, error);
+  if (!entry) return false;
+  note_plugin_code(name, reinterpret_cast<const void*>(entry));
   hosts_.push_back(std::make_unique<PluginHost>(services_, name, values_of(specs, own)));
   grey::Ref<grey::Plugin> plugin = create_plugin(entry, hosts_.back().get(), error);
   if (!plugin) {

@@ -55,6 +55,7 @@ struct DaemonParts {
   FreedMemory::GiveBack give_back_memory = nullptr;
   std::function<void()> on_ready = nullptr;  // on loop 0, when the node first serves requests
   const ConfigFile* config_file = nullptr;   // null: the node has none
+  grey::Object* keys = nullptr;              // see NodeServices
 };
 
 // One running node: owns every top-level object, in the order of construction; they end in the

@@ -26,6 +26,27 @@ namespace {
 
 constexpr char kLockName[] = "LOCK";
 constexpr std::string_view kFormatWord = "grey-data ";
+// Added to the level in FORMAT. Earlier versions ignore an unknown line and repair a malformed one,
+// but they all refuse a level that is too high.
+constexpr uint32_t kEncryptedOffset = 1000;
+
+// The number in the first line of FORMAT, or 0.
+uint32_t format_number(std::string_view content) {
+  if (!content.starts_with(kFormatWord)) return 0;
+  uint32_t number = 0;
+  const char* end = content.data() + content.size();
+  const auto [stop, code] = std::from_chars(content.data() + kFormatWord.size(), end, number);
+  return code == std::errc() && stop != end && *stop == '\n' ? number : 0;
+}
+
+// Keeps the lines between the first one and the checksum.
+std::string with_format_number(std::string_view content, uint32_t number) {
+  const size_t last = content.rfind("\ncrc32c ");
+  if (last != std::string_view::npos) content = content.substr(0, last + 1);
+  std::string lines = std::string(kFormatWord) + std::to_string(number);
+  lines += content.substr(content.find('\n'));
+  return lines + checksum_line(lines);
+}
 
 std::string failure(const std::string& path, const char* what) {
   return "node.data_dir " + path + ": cannot " + what + ": " + std::strerror(errno);
@@ -52,7 +73,7 @@ bool resolve(const std::string& path, std::string* absolute) {
 }
 
 // The first entry that the kernel did not make itself, or empty. False if the folder cannot be read
-// (errno says why).
+// (errno says why). The key ring counts as data, since files that were moved away may need it.
 bool find_foreign_entry(const std::string& path, std::string* found) {
   constexpr std::string_view own[] = {
       ".",        "..",           "LOCK",       "FORMAT",            "FORMAT.tmp",
@@ -164,12 +185,8 @@ bool read_level(std::string_view content, uint32_t* level, std::string* problem)
     *problem = "is corrupt: the file is truncated; run greyctl repair";
     return false;
   }
-  const char* begin = content.data() + std::min(content.size(), kFormatWord.size());
-  const char* end = content.data() + content.size();
-  const auto [stop, code] = std::from_chars(begin, end, *level);
-  if (!content.starts_with(kFormatWord) || code != std::errc() || stop == end || *stop != '\n' ||
-      *level == 0) {
-    *level = 0;
+  *level = format_number(content) - (is_encrypted_format(content) ? kEncryptedOffset : 0);
+  if (*level == 0) {
     *problem = "is corrupt: it must begin with a line such as \"grey-data 1\"";
     return false;
   }
@@ -180,6 +197,20 @@ bool read_level(std::string_view content, uint32_t* level, std::string* problem)
              ": install the version of greyd that wrote it, or " +
              (newer ? "a newer one" : "the one after it");
   return false;
+}
+
+bool is_valid_format(std::string_view content, std::string* problem) {
+  uint32_t level = 0;
+  return read_level(content, &level, problem);
+}
+
+bool is_encrypted_format(std::string_view content) {
+  const uint32_t number = format_number(content);
+  return number > kEncryptedOffset && number < 2 * kEncryptedOffset;
+}
+
+std::string encrypted_format(std::string_view content) {
+  return with_format_number(content, format_number(content) % kEncryptedOffset + kEncryptedOffset);
 }
 
 std::unique_ptr<DataDir> DataDir::open(const std::string& path, const std::string& version,
@@ -240,12 +271,8 @@ std::string DataDir::raise_level(uint32_t level) const {
     problem = path_ + "/" + kFormatName + " " + problem;
   }
   if (!problem.empty() || before >= level) return problem;
-  // The first line is the level, the last one the checksum; what stands between them stays.
-  const size_t begin = format.content.find('\n') + 1;
-  const size_t end = format.content.rfind("\ncrc32c ");
-  const std::string lines = std::string(kFormatWord) + std::to_string(level) + "\n" +
-                            format.content.substr(begin, end + 1 - begin);
-  return write_small_file(path_, kFormatName, lines + checksum_line(lines));
+  if (is_encrypted_format(format.content)) level += kEncryptedOffset;
+  return write_small_file(path_, kFormatName, with_format_number(format.content, level));
 }
 
 DataDir::~DataDir() {

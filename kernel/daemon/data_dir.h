@@ -63,6 +63,12 @@ std::string format_text(uint32_t level, const std::string& version, const DataEn
 // Reads the level in the content of a FORMAT file. False with a sentence, to be put behind the
 // file's name, if it is damaged (then `level` is 0) or this build does not read that level.
 bool read_level(std::string_view content, uint32_t* level, std::string* problem);
+bool is_valid_format(std::string_view content, std::string* problem);
+
+// Whether the content of a FORMAT file, even a corrupt one, marks the directory as encrypted.
+bool is_encrypted_format(std::string_view content);
+// Adds that mark to valid content. It does not affect read_level().
+std::string encrypted_format(std::string_view content);
 
 }  // namespace greyd
 

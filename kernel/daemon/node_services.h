@@ -29,6 +29,7 @@ struct NodeServices {
   grey::Secrets* secrets = nullptr;
   grey::Notices* notices = nullptr;
   grey::HostInspection* inspection = nullptr;  // null in offline commands
+  grey::Object* keys = nullptr;  // query() has the interfaces of encryption at rest; null if off
   grey::Peers* peers = nullptr;
   grey::Meter* meter = nullptr;
   grey::MetricsHub* metrics_hub = nullptr;

@@ -11,10 +11,10 @@ PluginHost::PluginHost(NodeServices& services, const std::string& plugin, Config
       config_(*services.config, std::move(options)) {}
 
 grey::Object* PluginHost::query(const char* interface_id) noexcept {
-  if (grey::Object* secrets = services_.secrets->query(interface_id)) return secrets;
-  if (grey::Object* notices = services_.notices->query(interface_id)) return notices;
-  if (services_.inspection && services_.inspection->query(interface_id)) {
-    return services_.inspection;
+  grey::Object* const extensions[] = {services_.secrets, services_.notices, services_.inspection,
+                                      services_.keys};
+  for (grey::Object* extension : extensions) {
+    if (grey::Object* found = extension ? extension->query(interface_id) : nullptr) return found;
   }
   return Borrowed::query(interface_id);
 }

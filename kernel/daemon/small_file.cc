@@ -48,10 +48,10 @@ SmallFile read_small_file(const std::string& path, size_t limit) {
 }
 
 std::string write_small_file(const std::string& folder, const std::string& name,
-                             std::string_view content) {
+                             std::string_view content, mode_t mode) {
   const std::string path = folder + "/" + name;
   const std::string temporary = path + ".tmp";
-  const int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
+  const int fd = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
   if (fd < 0) return error_of(temporary, "be created");
   const bool written = write_all(fd, content) && ::fsync(fd) == 0;
   std::string error = written ? "" : error_of(temporary, "be written");

@@ -1,6 +1,7 @@
 #include "offline/check.h"
 
 #include "host/system_clock.h"
+#include "offline/offline_keys.h"
 #include "offline/survey.h"
 
 namespace greyd {
@@ -31,6 +32,8 @@ int check_data_dir(const OfflineJob& job) {
   const std::unique_ptr<DataDir> data_dir = DataDir::hold(job.config.node.data_dir, &error);
   if (!data_dir) return job.report.end(kOfflineNotDone, error);
   if (data_dir->is_half_restored()) return job.report.end(kOfflineNotDone, kRestoreAgain);
+  error = load_keys(job, *data_dir);
+  if (!error.empty()) return job.report.end(kOfflineNotDone, error);
   Quarantine unused(data_dir->path(), SystemClock().wall_ms());
   Examination examination(job.report, unused);
   const Survey survey = survey_data_dir(job, *data_dir, &examination);

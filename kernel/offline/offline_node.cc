@@ -9,6 +9,7 @@
 
 #include "daemon/plugin_host.h"
 #include "grey/glue/wait.h"
+#include "plugin/composition.h"
 #include "plugin/descriptor_check.h"
 #include "plugin/library.h"
 
@@ -77,6 +78,7 @@ NodeServices OfflineNode::make_services() {
   services.files = &files_;
   services.secrets = &secrets_;
   services.notices = &notices_;
+  services.keys = parts_.keys ? parts_.keys->data_keys() : nullptr;
   services.meter = metrics_.meter();
   services.metrics_hub = metrics_.hub();
   services.log_sink = &parts_.log_sink;
@@ -118,6 +120,7 @@ grey::Status OfflineNode::wait_for(const std::function<void(grey::Completion*)>&
 
 bool OfflineNode::make_plugins(std::string* error) {
   for (const PluginFile& file : parts_.plugins) {
+    if (&file == find_key_provider(parts_.plugins)) continue;  // NodeEncryption runs it
     const std::string name = file.descriptor.name;
     const PluginEntry entry = load_plugin(file, error);
     if (!entry) return false;

@@ -14,6 +14,7 @@
 #include "daemon/node_services.h"
 #include "daemon/notice_board.h"
 #include "daemon/secret_files.h"
+#include "encryption/key_manager.h"
 #include "grey/glue/plugin.h"
 #include "grey/offline.h"
 #include "host/local_files.h"
@@ -38,6 +39,7 @@ struct OfflineParts {
   LogSink& log_sink;
   DataDir& data_dir;
   NodeIdentity& identity;
+  KeyManager* keys;             // null if the directory is not encrypted
   bool read_only;               // see grey/offline.h
   ConfigValues arguments = {};  // of the operation, which plugins read like configuration keys
 };

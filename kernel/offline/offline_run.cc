@@ -44,7 +44,11 @@ int run_offline(const OfflineRequest& request, const std::string& plugin_dir,
   }
   if (plugins.empty()) return report.end(kOfflineNotDone, error);
   (void)raise_file_limit();  // an engine opens many
-  return verb->run({request, *config, plugins, version, report});
+  LogOptions quiet;
+  quiet.level = grey::LogLevel::error;
+  LogSink log(quiet);
+  NodeEncryption encryption(*config, plugins, log);
+  return verb->run({request, *config, plugins, version, report, encryption});
 }
 
 }  // namespace greyd

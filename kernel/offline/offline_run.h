@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "config/config.h"
+#include "encryption/node_encryption.h"
 #include "offline/line_report.h"
 #include "offline/offline_request.h"
 #include "plugin/registry.h"
@@ -21,6 +22,7 @@ struct OfflineJob {
   const std::vector<PluginFile>& plugins;
   const std::string& version;
   LineReport& report;
+  NodeEncryption& encryption;  // has no keys until the verb fetches them
 };
 
 // What a verb says of a directory that is_half_restored().

@@ -106,6 +106,7 @@ std::vector<PluginFile> offline_plugins(const Config& config, std::string* error
     const std::string kind = plugin.descriptor.kind;
     if (kind == "consensus" || kind == "storage" || kind == "service") chosen.push_back(plugin);
   }
+  if (const PluginFile* keys = find_key_provider(composition.plugins)) chosen.push_back(*keys);
   return chosen;
 }
 

@@ -23,7 +23,7 @@ std::optional<Config> offline_config(const OfflineRequest& request, const std::s
 // Whether the folder of one of these stands in the directory.
 bool has_engine_folder(const std::string& data_dir, const DataEngines& engines);
 
-// The consensus, storage and service plugins that `config` asks for, in the order of starting. No
+// The consensus, storage, service and key provider plugins of `config`, in compose()'s order. No
 // code of theirs has run. As the user that greyd runs as now. Empty with `error`. Blocking.
 std::vector<PluginFile> offline_plugins(const Config& config, std::string* error);
 

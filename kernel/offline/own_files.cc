@@ -52,6 +52,11 @@ std::string foreign_directory(const OfflineJob& job) {
          " is not a greyd data directory: it has no FORMAT file, identity file or engine directory";
 }
 
+std::string new_format(const OfflineJob& job) {
+  const std::string text = format_text(kLevels.highest, job.version, engines_of(job.config));
+  return job.encryption.keys() ? encrypted_format(text) : text;
+}
+
 std::string examine_format(const OfflineJob& job, const DataDir& data_dir, Examination* examination,
                            OwnFiles* files) {
   const std::string path = data_dir.path() + "/" + kFormatName;
@@ -66,7 +71,7 @@ std::string examine_format(const OfflineJob& job, const DataDir& data_dir, Exami
     problem = "names engines that did not write this data";
   }
   if (level != 0 && !kLevels.has(level)) return path + " " + problem;
-  files->format = format_text(kLevels.highest, job.version, engines);
+  files->format = new_format(job);
   examination->found(
       grey::Damage::mendable, kFormatName, "the FORMAT file " + problem,
       "repair recreates it: consensus " + engines.consensus + ", storage " + engines.storage);

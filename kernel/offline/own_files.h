@@ -25,6 +25,9 @@ StoredIdentity read_owner(const DataDir& data_dir);
 // Empty, or why the directory is none of greyd's, and not even to be locked.
 std::string foreign_directory(const OfflineJob& job);
 
+// The content of a FORMAT file that a repair or a restore writes.
+std::string new_format(const OfflineJob& job);
+
 // Looks at FORMAT. Empty, or why nothing can be said of the directory, such as that it is of a
 // newer version.
 std::string examine_format(const OfflineJob& job, const DataDir& data_dir, Examination* examination,

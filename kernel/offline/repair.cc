@@ -3,6 +3,7 @@
 #include "grey/accepted_loss.h"
 #include "grey/glue/finding.h"
 #include "host/system_clock.h"
+#include "offline/offline_keys.h"
 #include "offline/offline_node.h"
 #include "offline/survey.h"
 
@@ -55,13 +56,15 @@ std::string mend(const OfflineJob& job, DataDir& data_dir, const Survey& survey,
                  Examination* examination) {
   examination->begin_to_mend();
   std::string error = mend_own_files(data_dir, survey.files, examination);
+  KeyManager* const keys = job.encryption.keys();
+  if (error.empty() && keys) error = keys->heal();
   if (!error.empty()) return error;
   const std::unique_ptr<NodeIdentity> identity =
       NodeIdentity::known(data_dir, survey.files.owner, job.config, job.version);
   LogOptions quiet;
   quiet.level = grey::LogLevel::error;
   LogSink log(quiet);
-  OfflineNode node({job.config, job.plugins, log, data_dir, *identity, false});
+  OfflineNode node({job.config, job.plugins, log, data_dir, *identity, keys, false});
   std::string fault;
   (void)node.run(
       [&] {
@@ -117,6 +120,8 @@ int repair_data_dir(const OfflineJob& job) {
   const std::unique_ptr<DataDir> data_dir = DataDir::hold(job.config.node.data_dir, &error);
   if (!data_dir) return job.report.end(kOfflineNotDone, error);
   if (data_dir->is_half_restored()) return job.report.end(kOfflineNotDone, kRestoreAgain);
+  error = load_keys(job, *data_dir);
+  if (!error.empty()) return job.report.end(kOfflineNotDone, error);
   Quarantine quarantine(data_dir->path(), SystemClock().wall_ms());
   Examination examination(job.report, quarantine);
   // What is really missing is known, and told, when the rest has been put together.

@@ -14,7 +14,6 @@
 #include "daemon/space_reserve.h"
 #include "grey/restorer.h"
 #include "host/own_addresses.h"
-#include "levels.h"
 #include "offline/offline_node.h"
 #include "offline/own_files.h"
 
@@ -70,8 +69,8 @@ std::string service_directory() {
 // What greyd makes in a directory before its node belongs to a cluster, and a restore may remove.
 bool may_go(const OfflineJob& job, const std::string& name) {
   const std::string service = service_directory();
-  for (const char* own :
-       {kFormatName, kHalfRestoredName, kIdentityName, service.c_str(), SpaceReserve::kName}) {
+  for (const char* own : {kFormatName, kHalfRestoredName, kIdentityName, service.c_str(),
+                          SpaceReserve::kName, kKeyRingName, kKeyRingCopyName}) {
     if (name == own || name == std::string(own) + ".tmp") return true;
   }
   const Registry installed = Registry::scan(job.config.plugins.path, ::geteuid());
@@ -114,6 +113,10 @@ std::string refusal(const OfflineJob& job, const DataDir& data_dir) {
 // Empty, or why something is still there.
 std::string clear(const OfflineJob& job, const DataDir& data_dir) {
   std::error_code error;
+  // First, so that a crash leaves an incomplete restore, and not a node that has lost its key ring.
+  const std::string format = data_dir.path() + "/" + kFormatName;
+  fs::remove(format, error);
+  if (error) return format + " cannot be removed: " + error.message();
   for (const fs::directory_entry& entry : fs::directory_iterator(data_dir.path(), error)) {
     const std::string name = entry.path().filename();
     if (stays(name) || !may_go(job, name)) continue;
@@ -147,7 +150,8 @@ bool fill(const OfflineJob& job, const ConfigValues& arguments, DataDir& data_di
   LogOptions quiet;
   quiet.level = grey::LogLevel::error;
   LogSink log(quiet);
-  OfflineNode node({job.config, job.plugins, log, data_dir, identity, false, arguments});
+  OfflineNode node(
+      {job.config, job.plugins, log, data_dir, identity, job.encryption.keys(), false, arguments});
   const uint32_t number = own_number(job.config);
   Progress progress(job.report);
   std::string problem;
@@ -189,6 +193,9 @@ int restore_backup(const OfflineJob& job) {
     return job.report.end(kOfflineUsage,
                           "restore takes only the arguments min-revision=N and rename-reserved");
   }
+  if (const KeyError problem = job.encryption.fetch()) {
+    return job.report.end(kOfflineNotDone, problem.message + "; nothing was restored");
+  }
   const std::string& path = job.config.node.data_dir;
   std::error_code fault;
   fs::create_directories(path, fault);
@@ -197,14 +204,13 @@ int restore_backup(const OfflineJob& job) {
   if (!data_dir) return job.report.end(kOfflineNotDone, error);
   error = refusal(job, *data_dir);
   if (!error.empty()) return job.report.end(kOfflineNotDone, error);
-  error = write_small_file(data_dir->path(), kHalfRestoredName,
-                           format_text(kLevels.highest, job.version, engines_of(job.config)));
+  error = write_small_file(data_dir->path(), kHalfRestoredName, new_format(job));
   if (error.empty()) error = clear(job, *data_dir);
   if (!error.empty()) return job.report.end(kOfflineNotDone, error);
   const StoredIdentity owner{job.config.node.id, make_uuid(), {}, 0};
   const auto identity = NodeIdentity::known(*data_dir, owner, job.config, job.version);
-  std::string outcome;
-  bool good = fill(job, arguments, *data_dir, *identity, &outcome);
+  std::string outcome = job.encryption.keys() ? job.encryption.keys()->create() : "";
+  bool good = outcome.empty() && fill(job, arguments, *data_dir, *identity, &outcome);
   if (good) {
     error = complete(*data_dir, owner);
     good = error.empty();

@@ -5,6 +5,7 @@
 #include "daemon/small_file.h"
 #include "grey/accepted_loss.h"
 #include "grey/storage.h"
+#include "offline/offline_keys.h"
 #include "offline/offline_node.h"
 
 namespace greyd {
@@ -106,7 +107,10 @@ class Surveyor {
     });
     if (status.ok()) return true;
     node_->hide_storage();
-    return engine_is_damaged(*text.text ? std::string(text.text) : grey::describe(status));
+    error = *text.text ? std::string(text.text) : grey::describe(status);
+    if (status.code != grey::StatusCode::permission_denied) return engine_is_damaged(error);
+    result_->error = error;
+    return false;
   }
 
   bool engine_is_damaged(const std::string& how) {
@@ -148,12 +152,14 @@ Survey survey_data_dir(const OfflineJob& job, DataDir& data_dir, Examination* ex
     result.error = read_small_file(data_dir.path() + "/" + kIdentityName, kMaxIdentityBytes).error;
   }
   if (!result.error.empty()) return result;
+  examine_key_ring(job, examination);
+  KeyManager* const keys = job.encryption.keys();
   const std::unique_ptr<NodeIdentity> identity =
       NodeIdentity::known(data_dir, read_owner(data_dir), job.config, job.version);
   LogOptions quiet;
   quiet.level = grey::LogLevel::error;
   LogSink log(quiet);
-  OfflineNode node({job.config, job.plugins, log, data_dir, *identity, true});
+  OfflineNode node({job.config, job.plugins, log, data_dir, *identity, keys, true});
   std::string error;
   (void)node.run(
       [&] {
@@ -164,6 +170,10 @@ Survey survey_data_dir(const OfflineJob& job, DataDir& data_dir, Examination* ex
       },
       1, &error);
   if (result.error.empty()) result.error = error;
+  // Whatever a plugin concluded from a missing key, the data may be intact and must stay.
+  if (const std::string missing = keys ? keys->missing_key_problem() : ""; !missing.empty()) {
+    result.error += (result.error.empty() ? "" : "\n") + missing;
+  }
   return result;
 }
 

@@ -6,6 +6,7 @@
 
 #include "config/config_keys.h"
 #include "config/suggestion.h"
+#include "grey/encryption.h"
 #include "grey/transport.h"
 #include "plugin/dependency_order.h"
 #include "plugin/descriptor_check.h"
@@ -20,6 +21,10 @@ std::string joined(const std::vector<std::string>& parts, const char* separator)
     text += part;
   }
   return text;
+}
+
+bool is_key_provider(const PluginFile& plugin) {
+  return std::strcmp(plugin.descriptor.kind, "key_provider") == 0;
 }
 
 // An untrusted directory refuses all its files for one reason, which is reported once.
@@ -88,7 +93,30 @@ class Composer {
       return;
     }
     if (request.kind == "transport") check_encryption(request, *found[0]);
+    if (!config_.security.encryption.key_provider.empty()) check_at_rest(request, *found[0]);
     result_.plugins.push_back(*found[0]);
+  }
+
+  void check_at_rest(const PluginRequest& request, const PluginFile& plugin) {
+    if (is_key_provider(plugin) && !provides(plugin, grey::KeyProvider::kInterfaceId)) {
+      report(request.key, plugin.path + " is a key provider that does not provide " +
+                              grey::KeyProvider::kInterfaceId + ": install another");
+    }
+    const bool is_storage = request.kind == "storage";
+    if (!is_storage && request.kind != "consensus") return;
+    const char* needed = is_storage ? grey::StorageEncryption::kInterfaceId
+                                    : grey::ConsensusEncryption::kInterfaceId;
+    if (provides(plugin, needed)) return;
+    std::vector<std::string> capable;
+    for (const PluginFile& other : registry_.plugins()) {
+      if (provides(other, needed)) capable.emplace_back(other.descriptor.name);
+    }
+    report(request.key,
+           "the " + request.kind + " plugin \"" + request.name +
+               "\" does not support encryption at rest: it has no cipher hook (" + needed +
+               "), so it would write plaintext. Select another engine, or remove "
+               "security.encryption.key_provider and encrypt the volume",
+           "", joined(capable, ", "));
   }
 
   static bool has_flag(const PluginFile& plugin, uint32_t flag) {
@@ -144,6 +172,11 @@ class Composer {
       if (plugin && !is_chosen && std::strcmp(plugin->descriptor.kind, "api") == 0) {
         result_.warnings.push_back("plugins.options." + name +
                                    " has no effect: plugins.api does not include " + name);
+      }
+      if (plugin && is_key_provider(*plugin) && config_.security.encryption.key_provider.empty()) {
+        result_.warnings.push_back("plugins.options." + name +
+                                   " has no effect: security.encryption.key_provider is not set, "
+                                   "so the data is not encrypted");
       }
       if (!plugin) {
         report_unknown_plugin(options);
@@ -201,11 +234,13 @@ class Composer {
     for (const bool transport : {true, false}) {
       for (const size_t index : order.order) {
         const PluginFile& plugin = result_.plugins[index];
+        if (is_key_provider(plugin)) continue;
         if ((std::strcmp(plugin.descriptor.kind, "transport") == 0) == transport) {
           ordered.push_back(plugin);
         }
       }
     }
+    if (const PluginFile* last = find_key_provider(result_.plugins)) ordered.push_back(*last);
     result_.plugins = std::move(ordered);
   }
 
@@ -232,11 +267,19 @@ std::vector<PluginRequest> requested_plugins(const Config& config) {
   for (const std::string& name : config.plugins.api) {
     requests.push_back({"api", name, "plugins.api"});
   }
+  if (const std::string& name = config.security.encryption.key_provider; !name.empty()) {
+    requests.push_back({"key_provider", name, "security.encryption.key_provider"});
+  }
   return requests;
 }
 
 Composition compose(const Config& config, const Registry& registry) {
   return Composer(config, registry).run();
+}
+
+const PluginFile* find_key_provider(const std::vector<PluginFile>& plugins) {
+  const auto found = std::ranges::find_if(plugins, is_key_provider);
+  return found == plugins.end() ? nullptr : &*found;
 }
 
 std::string describe(const PluginFile& plugin) {

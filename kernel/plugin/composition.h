@@ -17,7 +17,7 @@ struct PluginRequest {
 };
 
 // What `config` asks for: one transport, consensus engine, storage engine, membership and service,
-// and any number of metrics exporters and client APIs.
+// any number of metrics exporters and client APIs, and at most one key provider.
 std::vector<PluginRequest> requested_plugins(const Config& config);
 
 // The plugins that a node is made of, in the order in which they are started; or everything that is
@@ -31,8 +31,12 @@ struct Composition {
 };
 
 // Chooses, checks all options under plugins.options against the descriptors, and orders. Transports
-// come first: the links between nodes, which others use, are made of them.
+// come first: the links between nodes, which others use, are made of them. A key provider comes
+// last, although NodeEncryption starts it separately, before all others.
 Composition compose(const Config& config, const Registry& registry);
+
+// Null if there is none.
+const PluginFile* find_key_provider(const std::vector<PluginFile>& plugins);
 
 // "transport tcp 0.1.0 (/usr/lib/grey/plugins/transport_tcp.so)"
 std::string describe(const PluginFile& plugin);

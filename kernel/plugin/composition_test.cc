@@ -81,6 +81,25 @@ TEST(Composition, NeverReplacesTlsByPlainText) {
               HasSubstr("security.tls.enabled: the transport plugin \"tls\""));
 }
 
+TEST(Composition, EncryptionAtRestNeedsAProviderAndCapableEngines) {
+  const Config encrypted = config("security: {encryption: {key_provider: vault}}\n");
+  std::vector<PluginFile> plugins = node();
+  const auto errors = [&] { return errors_text(compose(encrypted, Registry(plugins)).errors); };
+  EXPECT_THAT(errors(), HasSubstr("the key_provider plugin \"vault\" was not found"));
+  plugins.push_back(plugin("key_provider", "vault"));
+  EXPECT_THAT(errors(), HasSubstr("does not provide grey.key_provider/1"));
+  EXPECT_THAT(errors(), HasSubstr("\"raft\" does not support encryption at rest"));
+  EXPECT_THAT(errors(), HasSubstr("\"rocksdb\" does not support encryption at rest"));
+  put("grey.key_provider/1", plugins.back().descriptor.provides[0]);
+  put("grey.consensus_encryption/1", plugins[1].descriptor.provides[1]);
+  put("grey.storage_encryption/1", plugins[5].descriptor.provides[1]);
+  EXPECT_EQ(errors(), "");
+  EXPECT_EQ(names(compose(encrypted, Registry(plugins))).back(), "vault");
+  const Config forgotten = config("plugins: {options: {vault: {workers: 1}}}\n");
+  EXPECT_THAT(compose(forgotten, Registry(plugins)).warnings,
+              ElementsAre(HasSubstr("the data is not encrypted")));
+}
+
 std::string transport_errors(const std::string& name, uint32_t flags, bool tls_enabled) {
   std::vector<PluginFile> plugins = node();
   plugins.back() = plugin("transport", name.c_str(), "grey.transport/1");

@@ -159,6 +159,9 @@ std::string descriptor_problem(const grey::PluginDescriptor& descriptor) {
   if (kind_rank(descriptor.kind) < 0) {
     return std::string("is a plugin of the unknown kind \"") + descriptor.kind + "\"";
   }
+  if (std::strcmp(descriptor.kind, "key_provider") == 0 && !needs_of(descriptor).empty()) {
+    return "is a key provider that needs other interfaces, but it starts before all other plugins";
+  }
   if (descriptor.version[0] == '\0') return "has a plugin descriptor without a version";
   if (std::string problem = flags_problem(descriptor.flags, descriptor.kind); !problem.empty()) {
     return problem;

@@ -36,6 +36,13 @@ TEST(DescriptorCheck, AcceptsAGoodOneAndListsWhatItHolds) {
   EXPECT_EQ(specs[0].default_text, "8MiB");
 }
 
+TEST(DescriptorCheck, AKeyProviderNeedsNoInterface) {
+  auto d = grey::make_descriptor({.name = "vault", .version = "1", .kind = "key_provider"});
+  EXPECT_EQ(descriptor_problem(d), "");
+  d.needs[0][0] = 'x';
+  EXPECT_THAT(descriptor_problem(d), HasSubstr("starts before all other plugins"));
+}
+
 TEST(DescriptorCheck, RefusesBadNamesAndTypes) {
   auto d = good();
   d.name[0] = 'M';

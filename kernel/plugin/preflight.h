@@ -33,7 +33,7 @@ Preflight preflight_file(const std::string& path, uid_t uid);
 std::string sdk_problem(uint16_t major, uint16_t minor);
 
 // The kinds of plugins there are, in the order in which they are started if nothing else decides:
-// transport, consensus, storage, membership, metrics, service, api. -1 if `kind` is none of them.
+// key_provider, transport, consensus, storage, membership, metrics, service, api. -1 for others.
 int kind_rank(std::string_view kind);
 
 }  // namespace greyd

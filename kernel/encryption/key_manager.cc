@@ -1,0 +1,230 @@
+#include "encryption/key_manager.h"
+
+#include <cstdio>
+#include <utility>
+
+#include "daemon/data_dir.h"
+#include "daemon/space_reserve.h"
+#include "encryption/quarantine_usage.h"
+#include "grey/glue/bytes.h"
+#include "grey/glue/sized.h"
+#include "grey/glue/status.h"
+
+namespace greyd {
+namespace {
+
+constexpr mode_t kKeyRingMode = 0600;
+
+struct MasterKeyList final : grey::MasterKeyReceiver {
+  std::vector<SecretKey> keys;
+
+  void on_master_key(const uint8_t* key) noexcept override {
+    // One surplus key is enough to detect that there are too many.
+    if (keys.size() <= grey::kMaxMasterKeys) keys.emplace_back(key);
+  }
+};
+
+void set_master_key(grey::KeyState* state, uint64_t fingerprint) {
+  std::snprintf(state->master_key, sizeof(state->master_key), "%s",
+                fingerprint_text(fingerprint).c_str());
+}
+
+}  // namespace
+
+KeyManager::KeyManager(KeyManagerParts parts) : parts_(std::move(parts)) {
+  parts_.provider_name.copy(state_.provider, sizeof(state_.provider) - 1);
+}
+
+KeyError KeyManager::fetch() {
+  std::string error;
+  if (fetch_masters(&error).ok()) return {};
+  const StoredRing stored = read_stored_ring(parts_.data_dir, {});
+  if (stored.newest.intact()) {
+    error += ". " + parts_.data_dir + " needs the master key with fingerprint " +
+             fingerprint_text(stored.newest.ring.master_fingerprint) +
+             ": make it available and try again";
+  }
+  return {KeyError::Cause::transient, error};
+}
+
+grey::Status KeyManager::fetch_masters(std::string* error) {
+  MasterKeyList list;
+  grey::ErrorText text = grey::empty_error_text();
+  grey::Status status = parts_.provider->fetch_keys(&list, &text);
+  text.text[sizeof(text.text) - 1] = '\0';
+  if (status.ok() && (list.keys.empty() || list.keys.size() > grey::kMaxMasterKeys)) {
+    status =
+        grey::make_status(grey::StatusCode::invalid_argument,
+                          list.keys.empty() ? "it returned no key" : "it returned too many keys");
+  }
+  if (status.ok()) {
+    masters_ = std::move(list.keys);
+  } else {
+    *error = "cannot get the master key from the key provider \"" + parts_.provider_name +
+             "\": " + (text.text[0] != '\0' ? std::string(text.text) : grey::describe(status));
+  }
+  return status;
+}
+
+KeyError KeyManager::check() const {
+  return read_stored_ring(parts_.data_dir, masters_).error;
+}
+
+KeyError KeyManager::load() {
+  stored_ = read_stored_ring(parts_.data_dir, masters_);
+  if (stored_.error || !stored_.encrypted) return stored_.error;
+  ring_ = stored_.newest.ring;
+  for (size_t i = 0; i < ring_.generation(); ++i) keys_.add(ring_.ids[i], ring_.keys[i]);
+  // A key that only one of two intact copies has must wait for heal().
+  activate(stored_.other.intact() ? stored_.other.ring : ring_);
+  return {};
+}
+
+KeyError KeyManager::start() {
+  const SmallFile format = read_small_file(parts_.data_dir + "/" + kFormatName, kMaxFormatBytes);
+  if (std::string problem; !is_valid_format(format.content, &problem)) {
+    return {KeyError::Cause::data, parts_.data_dir + "/" + kFormatName + " " + problem};
+  }
+  if (KeyError error = load()) return error;
+  const bool enabling = !is_encrypted_format(format.content);
+  if (enabling) SpaceReserve(parts_.data_dir).use_for_start();
+  std::string error = stored_.encrypted ? heal() : create();
+  // FORMAT comes last, so a marked directory without a ring has always lost it.
+  if (error.empty() && !stored_.encrypted) error = mark_format();
+  if (!error.empty() && enabling) {
+    return {KeyError::Cause::transient, "cannot enable encryption at rest: " + error};
+  }
+  if (error.empty() && ring_.master_fingerprint != masters_.front().fingerprint()) {
+    error = write_next_generation();
+  }
+  masters_.clear();
+  if (!error.empty()) {
+    log(grey::LogLevel::warning,
+        "cannot update the key ring: " + error +
+            "; keep all master keys until greyctl encryption rotate succeeds");
+  }
+  log(grey::LogLevel::info,
+      std::string("encryption at rest is enabled; master key fingerprint ") + state_.master_key);
+  return {};
+}
+
+std::string KeyManager::heal() {
+  RingCopy& copy = stored_.other;
+  if (!copy.problem.empty()) {
+    log(grey::LogLevel::warning, parts_.data_dir + "/" + copy.name + " " + copy.problem +
+                                     "; restoring it from " + stored_.newest.name);
+    std::string error =
+        parts_.write(parts_.data_dir, copy.name, stored_.newest.bytes, kKeyRingMode);
+    if (!error.empty()) return error;
+    copy.problem.clear();
+    activate(ring_);
+  }
+  return mark_format();
+}
+
+std::string KeyManager::create() {
+  if (read_stored_ring(parts_.data_dir, {}).encrypted) {
+    return "cannot create a key ring: " + parts_.data_dir + " is already encrypted";
+  }
+  return write_next_generation();
+}
+
+std::string KeyManager::mark_format() {
+  const std::string path = parts_.data_dir + "/" + kFormatName;
+  const SmallFile format = read_small_file(path, kMaxFormatBytes);
+  if (!format.error.empty()) return format.error;
+  if (std::string problem; !is_valid_format(format.content, &problem)) return path + " " + problem;
+  if (is_encrypted_format(format.content)) return {};
+  return parts_.write(parts_.data_dir, kFormatName, encrypted_format(format.content),
+                      kSmallFileMode);
+}
+
+std::string KeyManager::write_next_generation() {
+  if (ring_.generation() >= kMaxDataKeys) {
+    return "the key ring is full: empty the data directory and let the node rejoin its cluster";
+  }
+  ring_.add_random_key();
+  ring_.rotated_at_ms = parts_.clock->wall_ms();
+  ring_.master_fingerprint = masters_.front().fingerprint();
+  const std::string bytes = encode_key_ring(ring_, masters_.front());
+  for (const char* name : {kKeyRingName, kKeyRingCopyName}) {
+    std::string error = parts_.write(parts_.data_dir, name, bytes, kKeyRingMode);
+    if (!error.empty()) return error;
+  }
+  keys_.add(ring_.ids.back(), ring_.keys.back());
+  activate(ring_);
+  log(grey::LogLevel::info, "a new data key is active; the key ring has generation " +
+                                std::to_string(ring_.generation()) +
+                                " and master key fingerprint " +
+                                fingerprint_text(ring_.master_fingerprint));
+  return {};
+}
+
+void KeyManager::activate(const KeyRing& ring) {
+  const std::lock_guard lock(state_mutex_);
+  keys_.activate(ring.ids.back());
+  state_.data_keys = static_cast<uint32_t>(ring.generation());
+  state_.active_key = ring.ids.back();
+  state_.active_since_unix_ms = ring.rotated_at_ms;
+  set_master_key(&state_, ring.master_fingerprint);
+}
+
+std::string KeyManager::missing_key_problem() const {
+  if (!keys_.missed_a_key()) return {};
+  return parts_.data_dir +
+         " has data under a data key that is not in its key ring: restore the node's latest "
+         "keyring and keyring.copy, or move away files that came from another node";
+}
+
+grey::Object* KeyManager::query(const char* interface_id) noexcept {
+  if (grey::Object* keys = keys_.query(interface_id)) return keys;
+  return Borrowed::query(interface_id);
+}
+
+grey::KeyState KeyManager::current_state() {
+  std::unique_lock lock(state_mutex_);
+  grey::KeyState state = state_;
+  lock.unlock();
+  state.quarantine_bytes = quarantine_bytes_before(parts_.data_dir, state.active_since_unix_ms);
+  return state;
+}
+
+void KeyManager::key_state(grey::KeyState* out) noexcept {
+  grey::fill_struct(out, current_state());
+}
+
+grey::Status KeyManager::rotate_keys(uint32_t dry_run, grey::KeyState* out,
+                                     grey::ErrorText* error) noexcept {
+  if (rotating_.exchange(true)) {
+    grey::set_error(error, "another key rotation is in progress; try again");
+    return grey::make_status(grey::StatusCode::busy, "another key rotation is in progress");
+  }
+  std::string problem;
+  const grey::Status status = rotate(dry_run != 0, out, &problem);
+  masters_.clear();
+  rotating_ = false;
+  if (!status.ok()) {
+    log(grey::LogLevel::warning, "key rotation failed: " + problem);
+    grey::set_error(error, problem);
+  }
+  return status;
+}
+
+grey::Status KeyManager::rotate(bool dry_run, grey::KeyState* out, std::string* error) {
+  if (const grey::Status status = fetch_masters(error); !status.ok()) return status;
+  if (!dry_run) *error = write_next_generation();
+  if (!error->empty()) {
+    *error += "; keep both the old and the new master key until a rotation succeeds";
+    return grey::make_status(grey::StatusCode::io_error, "cannot write the key ring");
+  }
+  grey::KeyState state = current_state();
+  set_master_key(&state, masters_.front().fingerprint());
+  grey::fill_struct(out, state);
+  return grey::ok_status();
+}
+
+void KeyManager::log(grey::LogLevel level, const std::string& text) const {
+  parts_.log->write(level, grey::view_of(text));
+}
+
+}  // namespace greyd

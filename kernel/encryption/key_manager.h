@@ -1,0 +1,86 @@
+#ifndef GREY_KERNEL_ENCRYPTION_KEY_MANAGER_H_
+#define GREY_KERNEL_ENCRYPTION_KEY_MANAGER_H_
+
+#include <atomic>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "daemon/small_file.h"
+#include "encryption/data_key_set.h"
+#include "encryption/stored_ring.h"
+#include "grey/host.h"
+
+namespace greyd {
+
+// The pointers are borrowed.
+struct KeyManagerParts {
+  std::string data_dir;
+  std::string provider_name;
+  grey::KeyProvider* provider = nullptr;
+  grey::Clock* clock = nullptr;
+  grey::Log* log = nullptr;
+  std::function<decltype(write_small_file)> write = write_small_file;  // tests inject faults here
+};
+
+// Creates, opens, heals and rotates a node's key ring. Call fetch(), then one of start(), load()
+// and create() with the directory locked. After that, any thread may use the interfaces that
+// query() returns: DataKeys and KeyRotation. Methods block; those that return a string return an
+// error message, or nothing.
+class KeyManager final : public Borrowed<grey::KeyRotation> {
+ public:
+  explicit KeyManager(KeyManagerParts parts);
+
+  KeyError fetch();
+  // Whether the fetched keys open the directory. Changes nothing, and needs no lock.
+  KeyError check() const;
+
+  // Opens and heals the ring, or enables encryption if the directory, which must have a valid
+  // FORMAT, is plaintext. Rotates if the master key has changed. A failed write is an error only
+  // while enabling.
+  KeyError start();
+
+  // Opens the ring, if there is one, and changes nothing.
+  KeyError load();
+  // The copy that load() did not use.
+  const RingCopy& other_copy() const { return stored_.other; }
+  // After load() has opened a ring: rewrites that copy and marks FORMAT, if they need it.
+  std::string heal();
+
+  // Writes the first ring into a directory that has no data. The caller marks FORMAT.
+  std::string create();
+
+  // An error message if a plugin has found data under a key that the ring lacks.
+  std::string missing_key_problem() const;
+
+  grey::DataKeys* data_keys() { return &keys_; }
+  grey::Object* query(const char* interface_id) noexcept override;
+  void key_state(grey::KeyState* out) noexcept override;
+  grey::Status rotate_keys(uint32_t dry_run, grey::KeyState* out,
+                           grey::ErrorText* error) noexcept override;
+
+ private:
+  grey::Status fetch_masters(std::string* error);
+  grey::Status rotate(bool dry_run, grey::KeyState* out, std::string* error);
+  std::string write_next_generation();
+  std::string mark_format();
+  void activate(const KeyRing& ring);
+  grey::KeyState current_state();
+  void log(grey::LogLevel level, const std::string& text) const;
+
+  const KeyManagerParts parts_;
+  DataKeySet keys_;
+  StoredRing stored_;  // as load() found it
+
+  std::atomic<bool> rotating_{false};  // guards the next two
+  std::vector<SecretKey> masters_;     // a running node erases them after each use
+  KeyRing ring_;  // includes the keys of failed rotations, which one copy may have
+
+  std::mutex state_mutex_;
+  grey::KeyState state_{};
+};
+
+}  // namespace greyd
+
+#endif  // GREY_KERNEL_ENCRYPTION_KEY_MANAGER_H_
