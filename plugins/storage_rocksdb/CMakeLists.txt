@@ -5,6 +5,7 @@ if(NOT TARGET grey_sdk)  # built outside the repository, against the installed S
 endif()
 
 find_package(RocksDB REQUIRED)
+find_package(OpenSSL 3.0 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash>=0.8.0)
 grey_add_plugin(storage_rocksdb ENTRY plugin.cc
@@ -16,7 +17,10 @@ grey_add_plugin(storage_rocksdb ENTRY plugin.cc
           rocks_footer.cc rocks_key_counts.cc rocks_lookup.cc rocks_table_check.cc
           rocks_cold_gets.cc rocks_compactor.cc rocks_resident_pages.cc rocks_tombstones.cc
           rocks_entries.cc rocks_large_blocks.cc rocks_merge_memory.cc rocks_scan_batches.cc
-  LIBRARIES grey::common PkgConfig::XXHASH
+          encryption/database_files.cc encryption/encrypted_file_system.cc
+          encryption/encrypted_writer.cc encryption/file_cipher.cc encryption/file_header.cc
+          encryption/file_inventory.cc encryption/live_manifest.cc encryption/rocks_encryption.cc
+  LIBRARIES grey::common OpenSSL::Crypto PkgConfig::XXHASH
             $<IF:$<TARGET_EXISTS:RocksDB::rocksdb-shared>,RocksDB::rocksdb-shared,RocksDB::rocksdb>)
 
 if(NOT GREY_BUILD_TESTS)
@@ -31,5 +35,8 @@ grey_add_test(storage_rocksdb_test
   LIBRARIES storage_rocksdb_objects grey::testkit)
 grey_add_test(storage_rocksdb_corruption_test
   SOURCES rocks_corruption_test.cc
-  LIBRARIES storage_rocksdb_objects grey::testkit)
+  LIBRARIES storage_rocksdb_objects grey::cipher grey::testkit)
+grey_add_test(storage_rocksdb_encryption_test
+  SOURCES encryption/encrypted_file_system_test.cc encryption/rocks_encryption_test.cc
+  LIBRARIES storage_rocksdb_objects grey::cipher grey::testkit)
 grey_check_plugin(storage_rocksdb write_buffer=4MiB)

@@ -8,7 +8,8 @@ GREY_PLUGIN_DESCRIPTOR(
      .license = "Apache-2.0",
      .summary = "RocksDB without its own write-ahead log",
      .kind = "storage",
-     .provides = {"grey.storage/1", "grey.maintenance/1", "grey.salvage/1"},
+     .provides = {"grey.storage/1", "grey.maintenance/1", "grey.salvage/1",
+                  "grey.storage_encryption/1"},
      .options = {
          {.name = "block_cache",
           .type = "size",

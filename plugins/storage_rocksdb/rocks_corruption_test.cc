@@ -8,6 +8,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "encryption/database_files.h"
+#include "grey/cipher/fake_data_keys.h"
 #include "grey/testkit/fake_host.h"
 #include "rocks_import.h"
 #include "rocks_options.h"
@@ -24,7 +26,8 @@ using LiveTable = rocksdb::LiveFileMetaData;
 // Fails every read that includes one chosen byte of one table.
 class BadSector final : public rocksdb::FileSystemWrapper {
  public:
-  BadSector() : FileSystemWrapper(page_cache_env()->GetFileSystem()) {}
+  explicit BadSector(rocksdb::Env* env = page_cache_env())
+      : FileSystemWrapper(env->GetFileSystem()) {}
   const char* Name() const override { return "BadSector"; }
   rocksdb::IOStatus NewRandomAccessFile(const std::string& path,
                                         const rocksdb::FileOptions& options,
@@ -131,6 +134,7 @@ class CorruptTables : public testing::Test {
   }
   static std::string path_of(const LiveTable& table) { return table.db_path + table.name; }
   void flip(const LiveTable& table, uint64_t offset, int bit = 0) {
+    offset += header_bytes_;
     std::fstream file(path_of(table));
     const int byte = file.seekg(static_cast<std::streamoff>(offset)).get();
     file.seekp(static_cast<std::streamoff>(offset)).put(static_cast<char>(byte ^ 1 << bit)).flush();
@@ -227,6 +231,8 @@ class CorruptTables : public testing::Test {
     EXPECT_TRUE(engine_->verify(nullptr).ok());
   }
 
+  cipher::FakeDataKeys keys_;
+  uint64_t header_bytes_ = 0;
   testkit::FakeHost host_;
   std::shared_ptr<BadSector> disk_ = std::make_shared<BadSector>();
   std::unique_ptr<rocksdb::Env> env_ = rocksdb::NewCompositeEnv(disk_);
@@ -404,12 +410,20 @@ TEST_F(CorruptTables, GarbageIsCollectedAroundMaskedTables) {
   EXPECT_EQ(failed_reads(), 0);
 }
 
-// The parameter is the position of the table in tables().
-class CorruptTable : public CorruptTables, public testing::WithParamInterface<size_t> {
+// The parameters are the position of the table in tables(), and whether it is encrypted.
+class CorruptTable : public CorruptTables,
+                     public testing::WithParamInterface<std::tuple<size_t, bool>> {
  protected:
   void SetUp() override {
+    const auto [number, encrypted] = GetParam();
+    if (encrypted) {
+      host_.abilities[DataKeys::kInterfaceId] = &keys_;
+      disk_ = std::make_shared<BadSector>(DatabaseFiles(&host_, "").options().env);
+      env_ = rocksdb::NewCompositeEnv(disk_);
+      header_bytes_ = kFileHeaderBytes;
+    }
     CorruptTables::SetUp();
-    table_ = tables()[GetParam()];
+    table_ = tables()[number];
   }
   LiveTable table_;
 };
@@ -449,7 +463,16 @@ TEST_P(CorruptTable, RecoversFromTruncation) {
   expect_recovery(table_);
 }
 
-INSTANTIATE_TEST_SUITE_P(Levels, CorruptTable, testing::Values(0, 1, 3, 4, 5));
+TEST_P(CorruptTable, RecoversFromAZeroedFirstSector) {
+  std::fstream(path_of(table_)) << std::string(512, '\0');
+  cache_->EraseUnRefEntries();
+  expect_recovery(table_);
+}
+
+INSTANTIATE_TEST_SUITE_P(Levels, CorruptTable,
+                         testing::Combine(testing::Values(0, 1, 3, 4, 5), testing::Values(false)));
+INSTANTIATE_TEST_SUITE_P(Encrypted, CorruptTable,
+                         testing::Combine(testing::Values(0, 3), testing::Values(true)));
 
 }  // namespace
 }  // namespace grey::rocks

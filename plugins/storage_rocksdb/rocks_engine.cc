@@ -18,10 +18,6 @@
 namespace grey::rocks {
 namespace {
 
-// In the database's folder, so that a table gets into it by a link. Only the crash of a process
-// leaves files there.
-constexpr char kTableFolder[] = "/import";
-
 // Writes a block past the page cache.
 rocksdb::Status try_direct_write(rocksdb::Env* env, const std::string& path,
                                  const rocksdb::EnvOptions& files) {

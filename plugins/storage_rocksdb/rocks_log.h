@@ -4,6 +4,8 @@
 
 #include <rocksdb/env.h>
 
+#include <string>
+
 #include "grey/host.h"
 
 namespace grey::rocks {
@@ -14,7 +16,8 @@ namespace grey::rocks {
 class HostLogger final : public rocksdb::Logger {
  public:
   // `log` must outlive the database.
-  explicit HostLogger(Log* log) : rocksdb::Logger(rocksdb::WARN_LEVEL), log_(log) {}
+  explicit HostLogger(Log* log, bool hides_keys = false)
+      : rocksdb::Logger(rocksdb::WARN_LEVEL), log_(log), hides_keys_(hides_keys) {}
 
   // Any thread. Messages of lower levels and headers (all options, line by line) are left out.
   void Logv(const rocksdb::InfoLogLevel level, const char* format, va_list arguments) override;
@@ -23,7 +26,12 @@ class HostLogger final : public rocksdb::Logger {
  private:
   using rocksdb::Logger::Logv;
   Log* log_;
+  bool hides_keys_;
 };
+
+// RocksDB quotes keys in some errors, such as a failed write to the MANIFEST. This cuts hexadecimal
+// keys after their partition and generation, and ends the message at a raw key.
+std::string without_user_keys(std::string message);
 
 }  // namespace grey::rocks
 

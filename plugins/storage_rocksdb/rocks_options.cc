@@ -13,6 +13,7 @@
 #include <memory>
 #include <string_view>
 
+#include "encryption/encrypted_file_system.h"
 #include "grey/glue/memory_share.h"
 #include "rocks_descriptors.h"
 #include "rocks_footer.h"
@@ -186,6 +187,7 @@ Status to_status(const rocksdb::Status& status) {
   if (status.IsIncomplete() || status.IsBusy() || status.IsTryAgain()) {
     return make_status(StatusCode::busy, "writes are stalled by a compaction backlog");
   }
+  if (lacks_key(status)) return make_status(StatusCode::permission_denied, "unknown data key");
   if (lacks_descriptor(status)) return make_status(StatusCode::busy, "too many open files");
   if (status.IsNoSpace()) return make_status(StatusCode::no_space, "the data disk is full");
   if (status.IsCorruption()) return make_status(StatusCode::corruption, "corrupt table file");

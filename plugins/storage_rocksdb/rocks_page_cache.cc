@@ -95,9 +95,7 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
 
 class PageCacheFiles final : public rocksdb::FileSystemWrapper {
  public:
-  PageCacheFiles()
-      : FileSystemWrapper(with_footer_check(
-            waiting_for_descriptors(with_quota_as_no_space(rocksdb::FileSystem::Default())))) {}
+  using FileSystemWrapper::FileSystemWrapper;
   const char* Name() const override { return "grey.page_cache"; }
 
   rocksdb::IOStatus NewRandomAccessFile(const std::string& path,
@@ -118,9 +116,18 @@ class PageCacheFiles final : public rocksdb::FileSystemWrapper {
 
 }  // namespace
 
+std::shared_ptr<rocksdb::FileSystem> disk_file_system() {
+  return waiting_for_descriptors(with_quota_as_no_space(rocksdb::FileSystem::Default()));
+}
+
+std::shared_ptr<rocksdb::FileSystem> with_page_cache(
+    const std::shared_ptr<rocksdb::FileSystem>& target) {
+  return std::make_shared<PageCacheFiles>(target);
+}
+
 rocksdb::Env* page_cache_env() {
   static const std::unique_ptr<rocksdb::Env> env =
-      rocksdb::NewCompositeEnv(std::make_shared<PageCacheFiles>());
+      rocksdb::NewCompositeEnv(with_page_cache(with_footer_check(disk_file_system())));
   return env.get();
 }
 

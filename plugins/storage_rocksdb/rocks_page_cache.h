@@ -4,6 +4,7 @@
 
 #include <rocksdb/env.h>
 
+#include <memory>
 #include <optional>
 
 #include "rocks_resident_pages.h"
@@ -12,6 +13,12 @@ namespace grey::rocks {
 
 // RocksDB's own, whose tables heed UncachedReads. For as long as the plugin is loaded.
 rocksdb::Env* page_cache_env();
+
+// The layers of that Env, for encryption to build on: the disk with its errors translated, and the
+// wrapper that implements the classes below. The wrapper reads stored bytes past its `target`.
+std::shared_ptr<rocksdb::FileSystem> disk_file_system();
+std::shared_ptr<rocksdb::FileSystem> with_page_cache(
+    const std::shared_ptr<rocksdb::FileSystem>& target);
 
 // While it lives, what this thread reads of tables is found in the page cache but not put there,
 // but for the tail of a table that is opened for it: for one who reads much and only once, so that

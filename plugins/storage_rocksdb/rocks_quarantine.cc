@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "encryption/encrypted_file_system.h"
 #include "rocks_engine.h"
 #include "rocks_options.h"
 
@@ -20,6 +21,11 @@ std::string table_named_in(const std::string& message) {
   if (end == std::string::npos) return {};
   const size_t begin = message.rfind('/', end) + 1;
   return message.substr(begin, end + kExtension.size() - begin);
+}
+
+// The check lacked a file descriptor or a key, which says nothing about the table.
+bool is_inconclusive(const TableCheck& check) {
+  return check.status.IsNoSpace() || lacks_key(check.status);
 }
 
 // Records sort before and after all data.
@@ -123,7 +129,7 @@ Status Quarantine::verify(uint32_t partition) {
       release(table.relative_filename);
       continue;
     }
-    if (!running_ || check.status.IsNoSpace()) return to_status(check.status);
+    if (!running_ || is_inconclusive(check)) return to_status(check.status);
     const std::lock_guard working(work_mutex_);
     if (!handle_failed_check(table, check)) {
       result = make_status(StatusCode::failed, "a table with corrupt metadata awaits its rewrite");
@@ -148,7 +154,7 @@ Status Quarantine::verify_import(uint32_t partition) {
     if (!may_hold_keys(engine_->options().env, table, keys)) continue;
     const TableCheck check = check_table(engine_->options().env, table);
     if (check.status.ok()) continue;
-    if (!running_ || check.status.IsNoSpace()) return to_status(check.status);
+    if (!running_ || is_inconclusive(check)) return to_status(check.status);
     const std::lock_guard working(work_mutex_);
     // Corrupt metadata rejects only one import, because the table's rewrite may await the next.
     const bool known = tables_.contains(table.relative_filename);
@@ -242,7 +248,7 @@ void Quarantine::check_suspects() {
     const std::optional<Table> table = find_table(name);
     if (!table) continue;
     TableCheck check = check_table(engine_->options().env, *table);
-    if (check.status.ok() || check.status.IsNoSpace()) continue;
+    if (check.status.ok() || is_inconclusive(check)) continue;
     // An open table survives corrupt metadata, which it holds in memory. This one has not.
     if (!check.located) {
       check.bad_blocks.all = true;

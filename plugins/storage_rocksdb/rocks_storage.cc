@@ -5,7 +5,6 @@
 #include "grey/glue/sized.h"
 #include "grey/offline.h"
 #include "rocks_import.h"
-#include "rocks_log.h"
 #include "rocks_options.h"
 #include "rocks_scan.h"
 
@@ -24,10 +23,12 @@ RocksStorage::RocksStorage(Host* host)
 
 // expose() has no room for another interface.
 Object* RocksStorage::query(const char* interface_id) noexcept {
-  if (std::string_view(interface_id) != StorageBacklog::kInterfaceId)
-    return PluginBase::query(interface_id);
+  Object* found = nullptr;
+  if (std::string_view(interface_id) == StorageBacklog::kInterfaceId) found = &backlog_;
+  if (std::string_view(interface_id) == StorageEncryption::kInterfaceId) found = &encryption_;
+  if (!found) return PluginBase::query(interface_id);
   retain();
-  return &backlog_;
+  return found;
 }
 
 Status RocksStorage::start(ErrorText* error) noexcept {
@@ -41,23 +42,31 @@ Status RocksStorage::start(ErrorText* error) noexcept {
     set_error(error, "cannot create rocksdb/ in the data directory: " + describe(status));
     return status;
   }
-  rocksdb::Options options = make_options(host()->config());
+  files_ = std::make_unique<DatabaseFiles>(host(), path);
+  status = files_->check_keys(error);
+  if (!status.ok()) return status;
+  const rocksdb::Options options = files_->options();
   throttle_.pace = std::static_pointer_cast<CompactionPace>(options.rate_limiter);
   backlog_.pace = throttle_.pace;
   log_line(host(), LogLevel::info, "block_cache is ",
            size_text(block_cache_bytes(host()->config())), " and write_buffer is ",
            size_text(options.write_buffer_size), "; background_jobs is ",
            options.max_background_jobs, " and max_open_files is ", options.max_open_files);
-  options.info_log = std::make_shared<HostLogger>(host()->log());
-  if (read_only) return engine_.open_to_read(path, options, error);
-  status = engine_.open(path, options, error);
-  if (!status.ok()) return status;
+  status =
+      read_only ? engine_.open_to_read(path, options, error) : engine_.open(path, options, error);
+  if (!status.ok()) {
+    if (error) set_error(error, files_->printable(error->text));
+    return status;
+  }
+  encryption_.start(files_.get(), read_only);
+  if (read_only) return status;
   space_.start();
   compactor_.start(block_cache_bytes(host()->config()));
   return status;
 }
 
 void RocksStorage::stop(Completion* done) noexcept {
+  encryption_.stop();  // first, because the others may be waiting for its compaction
   compactor_.stop();
   space_.stop();
   engine_.close();

@@ -2,6 +2,7 @@
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_STORAGE_H_
 #define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_STORAGE_H_
 
+#include "encryption/rocks_encryption.h"
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
 #include "grey/storage_backlog.h"
@@ -110,6 +111,7 @@ class RocksStorage final : public PluginBase {
     std::shared_ptr<CompactionPace> pace;  // set by start()
   };
 
+  std::unique_ptr<DatabaseFiles> files_;  // set by start()
   RocksEngine engine_;
   Throttle throttle_{this};
   Backlog backlog_{this};
@@ -119,6 +121,7 @@ class RocksStorage final : public PluginBase {
   Integrity integrity_{this, host(), &engine_};
   RocksSpace space_{this, &engine_};
   Compactor compactor_{&engine_};
+  RocksEncryption encryption_{this, &engine_};
   RocksUpkeep upkeep_;
 };
 

@@ -12,6 +12,9 @@
 
 namespace grey::rocks {
 
+// For files that will be linked or renamed into the database's directory. Emptied at each start.
+inline constexpr char kTableFolder[] = "/import";
+
 // One thread at a time. All calls block. The file is deleted with the object, unless the database
 // has taken it.
 class RocksTable {

@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
+#include "encryption/database_files.h"
 #include "grey/glue/finding.h"
-#include "rocks_log.h"
 #include "rocks_open.h"
 #include "rocks_options.h"
 
@@ -27,9 +27,8 @@ constexpr char kRemedy[] =
 
 // RocksDB names file and place in its words, if it knows them: "... in FOLDER/000012.sst offset 77
 // size 8192".
-void tell_of(const rocksdb::Status& status, const std::string& folder, std::string path,
+void tell_of(const std::string& words, const std::string& folder, std::string path,
              Examiner* examiner) {
-  const std::string words = status.ToString();
   uint64_t offset = kWholeFile;
   const size_t named = words.find(folder + "/");
   if (named != std::string::npos) {
@@ -49,7 +48,7 @@ void tell_of(const rocksdb::Status& status, const std::string& folder, std::stri
 bool is_passing(const rocksdb::Status& status) {
   const StatusCode code = to_status(status).code;
   const bool may_not = status.ToString().find(std::strerror(EACCES)) != std::string::npos;
-  return may_not || code == StatusCode::busy || code == StatusCode::no_space;
+  return may_not || lacks_key(status) || code == StatusCode::busy || code == StatusCode::no_space;
 }
 
 }  // namespace
@@ -58,16 +57,18 @@ Status RocksUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
   char path[4096];
   const Status status = host_->files()->absolute_path(kDatabaseFolder, path, sizeof(path));
   if (!status.ok()) return status;
-  rocksdb::Options options = make_options(host_->config());
-  options.info_log = std::make_shared<HostLogger>(host_->log());
+  DatabaseFiles files(host_, path);
+  if (const Status keys = files.check_keys(error); !keys.ok()) return keys;
+  const rocksdb::Options options = files.options();
   std::unique_ptr<rocksdb::DB> db;
+  const auto words = [&](const rocksdb::Status& of) { return files.printable(of.ToString()); };
   const rocksdb::Status opened = open_rocksdb(options, path, OpenMode::read_only, &db);
   if (!opened.ok()) {
     if (is_passing(opened)) {
       set_error(error, "cannot open RocksDB in " + std::string(path) + ": " + opened.ToString());
       return to_status(opened);
     }
-    tell_of(opened, path, kDatabaseFolder, examiner);
+    tell_of(words(opened), path, kDatabaseFolder, examiner);
     return ok_status();
   }
   std::vector<rocksdb::LiveFileMetaData> tables;
@@ -80,29 +81,33 @@ Status RocksUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
     rocksdb::SstFileReader reader(options);
     rocksdb::Status read = reader.Open(table.db_path + table.name);
     if (read.ok()) read = reader.VerifyChecksum();
-    if (!read.ok()) tell_of(read, path, kDatabaseFolder + table.name, examiner);
+    if (!read.ok()) tell_of(words(read), path, kDatabaseFolder + table.name, examiner);
     done += table.size;
   }
   examiner->progress("storage engine, bytes", done, total);
   // Opens each of them as a node does, which sees that it is the one that is listed.
   rocksdb::TablePropertiesCollection properties;
   const rocksdb::Status listed = db->GetPropertiesOfAllTables(&properties);
-  if (!listed.ok()) tell_of(listed, path, kDatabaseFolder, examiner);
+  if (!listed.ok()) tell_of(words(listed), path, kDatabaseFolder, examiner);
   return ok_status();
 }
 
-Status RocksUpkeep::repair(Examiner* examiner, ErrorText*) noexcept {
-  return examiner->set_aside(kDatabaseFolder);
+Status RocksUpkeep::repair(Examiner* examiner, ErrorText* error) noexcept {
+  char path[4096];
+  Status status = host_->files()->absolute_path(kDatabaseFolder, path, sizeof(path));
+  if (status.ok()) status = DatabaseFiles(host_, path).check_keys(error);
+  return status.ok() ? examiner->set_aside(kDatabaseFolder) : status;
 }
 
 // RocksDB goes by the numbers of the writes in the tables. Those of an imported table stand in the
 // list that it gives up; a node that is alone has never had one.
-Status RocksUpkeep::Remains::salvage(Examiner* examiner, ErrorText*) noexcept {
+Status RocksUpkeep::Remains::salvage(Examiner* examiner, ErrorText* error) noexcept {
   char path[4096];
   const Status found = host_->files()->absolute_path(kDatabaseFolder, path, sizeof(path));
   if (!found.ok()) return found;
-  rocksdb::Options options = make_options(host_->config());
-  options.info_log = std::make_shared<HostLogger>(host_->log());
+  DatabaseFiles files(host_, path);
+  if (const Status keys = files.check_keys(error); !keys.ok()) return keys;
+  const rocksdb::Options options = files.options();
   rocksdb::Status status = rocksdb::RepairDB(path, options);
   const Status kept = examiner->set_aside((std::string(kDatabaseFolder) + "/lost").c_str());
   if (!kept.ok()) return kept;

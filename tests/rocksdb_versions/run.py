@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Builds the RocksDB plugin against other versions of RocksDB, runs its corruption tests with each,
-and moves a cluster's data between them. Needs micromamba and apt, but no privileges.
+"""Builds the RocksDB plugin against other versions of RocksDB, runs its corruption and encryption
+tests with each, and moves a cluster's data between them.
+Needs micromamba and apt, but no privileges.
 
 The build directory must have the targets `product` and `grey_testkit`. Each version becomes an
 installation in build/rocksdb-versions/VERSION, where only the RocksDB plugin differs."""
@@ -22,7 +23,7 @@ from install import InstallError, execute, install_once  # noqa: E402
 
 ROOT = TREE / "build/rocksdb-versions"
 PLUGIN = TREE / "plugins/storage_rocksdb"
-INCLUDES = [f"-I{TREE / 'sdk' / part / 'include'}" for part in (".", "common", "testkit")]
+INCLUDES = [f"-I{TREE / 'sdk' / part / 'include'}" for part in (".", "cipher", "common", "testkit")]
 VERSIONS = ["8.5", "9.1", "debian13", "11.8"]
 DEBIAN_PACKAGES = ["librocksdb-dev", "librocksdb9.10", "libc6", "libstdc++6", "libgcc-s1",
                    "libgflags2.2", "libsnappy1v5", "liblz4-1", "libzstd1", "liburing2"]
@@ -72,22 +73,24 @@ def compile_together(prefix: Path, name: str, sources: list[Path]) -> Path:
     unit, output = prefix / f"objects/{name}.cc", prefix / f"objects/{name}.o"
     unit.write_text("".join(f'#include "{source}"\n' for source in sources))
     cache = ["ccache"] if shutil.which("ccache") else []
-    execute(*cache, "c++", "-std=c++20", "-fPIC", "-fvisibility=hidden", *INCLUDES,
+    execute(*cache, "c++", "-std=c++20", "-fPIC", "-fvisibility=hidden", *INCLUDES, f"-I{PLUGIN}",
             "-isystem", prefix / "include", "-c", unit, "-o", output)
     return output
 
 
 def build_plugin(prefix: Path, build: Path, rocksdb: RocksDb) -> None:
-    sources = [path for path in sorted(PLUGIN.glob("*.cc")) if not path.stem.endswith("_test")]
+    sources = [path for path in sorted(PLUGIN.rglob("*.cc")) if not path.stem.endswith("_test")]
     plugin = compile_together(prefix, "plugin", sources)
-    test = compile_together(prefix, "test", [PLUGIN / "rocks_corruption_test.cc"])
+    test = compile_together(prefix, "test", [PLUGIN / "rocks_corruption_test.cc",
+                                             *sorted(PLUGIN.glob("encryption/*_test.cc"))])
     libraries = [str(build / "sdk/common/libgrey_common.a"),
-                 str(rocksdb.libraries / "librocksdb.so"), "-lxxhash",
+                 str(rocksdb.libraries / "librocksdb.so"), "-lxxhash", "-lcrypto",
                  "-Wl,--allow-shlib-undefined"]
     execute("c++", "-shared", plugin, *libraries,
             f"-Wl,--version-script={TREE / 'sdk/cmake/plugin.exports'}",
             "-o", prefix / "lib/grey/plugins/storage_rocksdb.so")
-    execute("c++", test, plugin, build / "sdk/testkit/libgrey_testkit.a", *libraries,
+    execute("c++", test, plugin, build / "sdk/testkit/libgrey_testkit.a",
+            build / "sdk/cipher/libgrey_cipher.a", *libraries,
             "-lgtest_main", "-lgtest", "-o", prefix / "libexec/corruption_test")
 
 
@@ -112,7 +115,7 @@ def main() -> int:
         if arguments.build_only:
             continue
         if not passes(prefix / "bin/corruption_test", "--gtest_brief=1"):
-            failed.append(f"corruption tests with {version}")
+            failed.append(f"corruption and encryption tests with {version}")
         if not passes(sys.executable, HERE / "data_exchange_test.py", build, prefix, "-k=rocksdb"):
             failed.append(f"data exchange with {version}")
     for name in failed:

@@ -1,0 +1,266 @@
+#include "encryption/encrypted_file_system.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "rocks_page_cache.h"
+
+namespace grey::rocks {
+namespace {
+
+using rocksdb::FileOptions;
+using rocksdb::IODebugContext;
+using rocksdb::IOOptions;
+using rocksdb::IOStatus;
+
+constexpr char kUndecryptable[] = "unknown data key or encryption format";
+
+// The write-ahead log is disabled, so its files are empty.
+bool stays_plaintext(std::string_view path) {
+  return is_bookkeeping_file(path) || path.ends_with(".log");
+}
+
+// Decryption needs a buffer to write to, and reads of the header are not aligned.
+FileOptions with_buffered_reads(FileOptions options) {
+  options.use_mmap_reads = false;
+  options.use_direct_reads = false;
+  return options;
+}
+
+// Not derived from RocksDB's wrapper, which would forward MultiRead, ReadAsync and any future kind
+// of read undecrypted. The base class implements them with Read.
+class DecryptingReader final : public rocksdb::FSRandomAccessFile {
+ public:
+  DecryptingReader(std::unique_ptr<FSRandomAccessFile> file, const FileCipher& cipher)
+      : file_(std::move(file)), cipher_(cipher) {}
+
+  IOStatus Read(uint64_t offset, size_t size, const IOOptions& options, rocksdb::Slice* result,
+                char* scratch, IODebugContext* debug) const override {
+    rocksdb::Slice stored;
+    IOStatus status =
+        file_->Read(kFileHeaderBytes + offset, size, options, &stored, scratch, debug);
+    if (status.ok()) cipher_.apply(offset, stored, scratch);
+    *result = {scratch, status.ok() ? stored.size() : 0};
+    return status;
+  }
+  IOStatus Prefetch(uint64_t offset, size_t size, const IOOptions& options,
+                    IODebugContext* debug) override {
+    return file_->Prefetch(kFileHeaderBytes + offset, size, options, debug);
+  }
+  IOStatus InvalidateCache(size_t offset, size_t size) override {
+    return file_->InvalidateCache(kFileHeaderBytes + offset, size);
+  }
+  void Hint(AccessPattern pattern) override { file_->Hint(pattern); }
+
+ private:
+  const std::unique_ptr<FSRandomAccessFile> file_;
+  const FileCipher cipher_;
+};
+
+class DecryptingStream final : public rocksdb::FSSequentialFile {
+ public:
+  // `file` is positioned after its header.
+  DecryptingStream(std::unique_ptr<FSSequentialFile> file, const FileCipher& cipher)
+      : file_(std::move(file)), cipher_(cipher) {}
+
+  IOStatus Read(size_t size, const IOOptions& options, rocksdb::Slice* result, char* scratch,
+                IODebugContext* debug) override {
+    rocksdb::Slice stored;
+    IOStatus status = file_->Read(size, options, &stored, scratch, debug);
+    cipher_.apply(offset_, stored, scratch);
+    offset_ += stored.size();
+    *result = {scratch, stored.size()};
+    return status;
+  }
+  IOStatus Skip(uint64_t size) override {
+    IOStatus status = file_->Skip(size);
+    if (status.ok()) offset_ += size;
+    return status;
+  }
+
+ private:
+  const std::unique_ptr<FSSequentialFile> file_;
+  const FileCipher cipher_;
+  uint64_t offset_ = 0;
+};
+
+// Even appending is unsafe: a crash or a restored disk image may have shortened the file.
+class SyncOnlyFile final : public rocksdb::FSWritableFile {
+ public:
+  SyncOnlyFile(std::unique_ptr<FSWritableFile> file, uint64_t size)
+      : file_(std::move(file)), size_(size) {}
+
+  using FSWritableFile::Append;
+  IOStatus Append(const rocksdb::Slice&, const IOOptions&, IODebugContext*) override {
+    return refuse_overwrite();
+  }
+  IOStatus Truncate(uint64_t, const IOOptions&, IODebugContext*) override {
+    return refuse_overwrite();
+  }
+  IOStatus Flush(const IOOptions&, IODebugContext*) override { return IOStatus::OK(); }
+  IOStatus Sync(const IOOptions& options, IODebugContext* debug) override {
+    return file_->Sync(options, debug);
+  }
+  IOStatus Fsync(const IOOptions& options, IODebugContext* debug) override {
+    return file_->Fsync(options, debug);
+  }
+  IOStatus Close(const IOOptions& options, IODebugContext* debug) override {
+    return file_->Close(options, debug);
+  }
+  uint64_t GetFileSize(const IOOptions&, IODebugContext*) override { return size_; }
+
+ private:
+  const std::unique_ptr<FSWritableFile> file_;
+  const uint64_t size_;
+};
+
+}  // namespace
+
+// By its text, because RocksDB wraps some errors in a Corruption.
+bool lacks_key(const rocksdb::Status& status) {
+  return !status.ok() && status.ToString().find(kUndecryptable) != std::string::npos;
+}
+
+bool is_manifest(std::string_view path) {
+  return path.substr(path.rfind('/') + 1).starts_with("MANIFEST-");
+}
+
+EncryptedFileSystem::EncryptedFileSystem(const std::shared_ptr<rocksdb::FileSystem>& disk,
+                                         DataKeys* keys)
+    : FileSystemWrapper(with_page_cache(disk)), disk_(disk), keys_(keys) {}
+
+IOStatus EncryptedFileSystem::load_key(const std::string& path, const FileHeader& header,
+                                       FileCipher* cipher) const {
+  if (header.kind == FileHeader::Kind::torn || header.kind == FileHeader::Kind::corrupt) {
+    return IOStatus::Corruption("invalid encryption header in " + path);
+  }
+  if (header.kind == FileHeader::Kind::encrypted && cipher->derive_key(keys_, header).ok()) {
+    return IOStatus::OK();
+  }
+  return IOStatus::NotSupported(kUndecryptable, path);
+}
+
+IOStatus EncryptedFileSystem::NewSequentialFile(const std::string& path, const FileOptions& options,
+                                                std::unique_ptr<rocksdb::FSSequentialFile>* file,
+                                                IODebugContext* debug) {
+  std::unique_ptr<rocksdb::FSSequentialFile> stored;
+  IOStatus status = target()->NewSequentialFile(path, with_buffered_reads(options), &stored, debug);
+  std::array<char, kFileHeaderBytes> buffer{};
+  rocksdb::Slice block;
+  if (status.ok()) status = stored->Read(buffer.size(), {}, &block, buffer.data(), debug);
+  if (!status.ok()) return status;
+  const FileHeader header = decode_file_header({block.data(), block.size()});
+  if (header.kind == FileHeader::Kind::plaintext) {
+    return target()->NewSequentialFile(path, options, file, debug);
+  }
+  FileCipher cipher(contexts_);
+  status = load_key(path, header, &cipher);
+  if (status.ok()) *file = std::make_unique<DecryptingStream>(std::move(stored), cipher);
+  return status;
+}
+
+IOStatus EncryptedFileSystem::NewRandomAccessFile(
+    const std::string& path, const FileOptions& options,
+    std::unique_ptr<rocksdb::FSRandomAccessFile>* file, IODebugContext* debug) {
+  // This comes first because it fails at once during NonBlockingReads.
+  IOStatus status = target()->NewRandomAccessFile(path, with_buffered_reads(options), file, debug);
+  FileHeader header;
+  if (status.ok()) status = read_file_header(**file, &header);
+  if (status.ok() && header.kind == FileHeader::Kind::plaintext) return status;
+  FileCipher cipher(contexts_);
+  if (status.ok()) status = load_key(path, header, &cipher);
+  *file = status.ok() ? std::make_unique<DecryptingReader>(std::move(*file), cipher) : nullptr;
+  return status;
+}
+
+// Starts again after a concurrent rotation, whose rewrite may not have seen this file.
+IOStatus EncryptedFileSystem::create(const std::string& path, const FileOptions& options,
+                                     std::unique_ptr<EncryptedWriter>* writer) {
+  while (true) {
+    FileHeader header{.kind = FileHeader::Kind::encrypted, .key_id = keys_->active_key()};
+    keys_->fill_random(header.salt.data(), header.salt.size());
+    FileCipher cipher(contexts_);
+    std::unique_ptr<rocksdb::FSWritableFile> stored;
+    IOStatus status = load_key(path, header, &cipher);
+    if (status.ok()) status = target()->NewWritableFile(path, options, &stored, nullptr);
+    if (!status.ok()) return status;
+    auto created = std::make_unique<EncryptedWriter>(std::move(stored), cipher);
+    status = created->write_header(header);
+    if (status.ok() && header.key_id == keys_->active_key()) {
+      *writer = std::move(created);
+      return status;
+    }
+    target()->DeleteFile(path, {}, nullptr).PermitUncheckedError();
+    if (!status.ok()) return status;
+  }
+}
+
+IOStatus EncryptedFileSystem::NewWritableFile(const std::string& path, const FileOptions& options,
+                                              std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                              IODebugContext* debug) {
+  if (stays_plaintext(path)) return target()->NewWritableFile(path, options, file, debug);
+  std::unique_ptr<EncryptedWriter> writer;
+  IOStatus status = create(path, options, &writer);
+  if (!status.ok() || !is_manifest(path)) {
+    *file = std::move(writer);
+    return status;
+  }
+  const auto manifest = std::make_shared<LiveManifest>(path, std::move(writer));
+  *file = LiveManifest::as_file(manifest);
+  const std::lock_guard lock(manifest_mutex_);
+  manifest_ = manifest;
+  return status;
+}
+
+IOStatus EncryptedFileSystem::ReopenWritableFile(const std::string& path,
+                                                 const FileOptions& options,
+                                                 std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                                 IODebugContext* debug) {
+  if (stays_plaintext(path)) return target()->ReopenWritableFile(path, options, file, debug);
+  uint64_t size = 0;
+  IOStatus status = GetFileSize(path, options.io_options, &size, debug);
+  if (status.ok()) status = target()->ReopenWritableFile(path, options, file, debug);
+  if (status.ok()) *file = std::make_unique<SyncOnlyFile>(std::move(*file), size);
+  return status;
+}
+
+// An invalid header is no error here: RocksDB also asks about the leftovers of a crash.
+IOStatus EncryptedFileSystem::GetFileSize(const std::string& path, const IOOptions& options,
+                                          uint64_t* size, IODebugContext* debug) {
+  IOStatus status = target()->GetFileSize(path, options, size, debug);
+  if (!status.ok() || stays_plaintext(path)) return status;
+  FileHeader header;
+  status = read_file_header(disk_.get(), path, &header);
+  bool is_directory = false;
+  if (!status.ok() && IsDirectory(path, options, &is_directory, debug).ok() && is_directory) {
+    return IOStatus::OK();
+  }
+  if (header.kind != FileHeader::Kind::plaintext) {
+    *size -= std::min<uint64_t>(*size, kFileHeaderBytes);
+  }
+  return status;
+}
+
+IOStatus EncryptedFileSystem::GetChildrenFileAttributes(const std::string& directory,
+                                                        const IOOptions& options,
+                                                        std::vector<rocksdb::FileAttributes>* files,
+                                                        IODebugContext* debug) {
+  // NOLINTNEXTLINE(bugprone-parent-virtual-call): the wrapper would bypass GetFileSize()
+  return FileSystem::GetChildrenFileAttributes(directory, options, files, debug);
+}
+
+IOStatus EncryptedFileSystem::rewrite_manifest(const std::string& path,
+                                               const std::string& copy_path,
+                                               const LiveManifest::Pause& pause) {
+  std::unique_lock lock(manifest_mutex_);
+  const std::shared_ptr<LiveManifest> manifest = manifest_.lock();
+  lock.unlock();
+  if (!manifest || manifest->path() != path) return IOStatus::Busy();
+  std::unique_ptr<EncryptedWriter> copy;
+  IOStatus status = create(copy_path, OptimizeForManifestWrite({}), &copy);
+  if (status.ok()) status = manifest->replace(disk_.get(), copy_path, std::move(copy), pause);
+  if (!status.ok()) disk_->DeleteFile(copy_path, {}, nullptr).PermitUncheckedError();
+  return status;
+}
+
+}  // namespace grey::rocks
