@@ -1,7 +1,7 @@
 if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
   cmake_minimum_required(VERSION 3.25)
   project(service_kv LANGUAGES CXX)
-  find_package(GreyDistributed REQUIRED COMPONENTS backup common credentials)
+  find_package(GreyDistributed REQUIRED COMPONENTS backup cipher common credentials)
 endif()
 
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
@@ -10,7 +10,7 @@ find_package(OpenSSL 3.0 REQUIRED)
 # Each element lists the modules that form one translation unit in a unity build.
 set(batches "layout,runtime,shard" "request" "txn,txn/combine,lease,watch,access"
             "control,split,sampling,diagnostics,quota,events"
-            "backup,upkeep,recovery" "hot" "cluster,." "reserved,versioned,shard/versioned")
+            "backup,upkeep,recovery" "hot" "cluster,." "reserved,versioned,shard/versioned" "encryption")
 set(sources "")
 set(tests "")
 foreach(batch IN LISTS batches)
@@ -26,7 +26,7 @@ foreach(batch IN LISTS batches)
 endforeach()
 
 grey_add_plugin(service_kv ENTRY plugin.cc SOURCES ${sources}
-  LIBRARIES Boost::json OpenSSL::Crypto grey::backup grey::common grey::credentials)
+  LIBRARIES Boost::json OpenSSL::Crypto grey::backup grey::cipher grey::common grey::credentials)
 set_target_properties(service_kv_objects PROPERTIES UNITY_BUILD_MODE GROUP)
 
 if(NOT GREY_BUILD_TESTS)
@@ -42,7 +42,9 @@ list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 grey_add_test(service_kv_jobs_test LABELS unit asan LIBRARIES grey::testkit_sim
   SOURCES runtime/jobs_test.cc runtime/engine_pages.cc runtime/loops.cc runtime/scope.cc)
 target_include_directories(service_kv_jobs_test PRIVATE .)
-list(REMOVE_ITEM tests runtime/jobs_test.cc)
+grey_add_test(service_kv_encryption_test SOURCES encryption/encryption_test.cc
+  LIBRARIES service_kv_objects grey::testkit LABELS unit quick)
+list(REMOVE_ITEM tests runtime/jobs_test.cc encryption/encryption_test.cc)
 set(keyspace_tests ${tests})
 list(FILTER keyspace_tests INCLUDE REGEX "(reserved|versioned)/|^access/(admission|repository_access)_")
 list(REMOVE_ITEM tests ${keyspace_tests})

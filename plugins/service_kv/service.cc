@@ -17,9 +17,12 @@
 #include "cluster/usage_estimator.h"
 #include "cluster/wiped_members.h"
 #include "diagnostics/diagnostics.h"
+#include "encryption/encryption_admin.h"
+#include "encryption/export_reader.h"
 #include "events/event_recorder.h"
 #include "grey/glue/memory_share.h"
 #include "hot/hot_storage.h"
+#include "layout/access_file.h"
 #include "lease/lease_limit.h"
 #include "quota/quota_admin.h"
 #include "quota/quota_problems.h"
@@ -108,6 +111,7 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   shared_.max_value_bytes = config->size_bytes("limits.value", shared_.max_value_bytes);
   const Status fits = check_limits(&shared_, error);
   if (!fits.ok()) return fits;
+  if (const Status status = check_access_file_key(host(), error); !status.ok()) return status;
   shared_.session_retention_ms =
       config->duration_ns("session_retention", shared_.session_retention_ms * 1'000'000) /
       1'000'000;
@@ -188,7 +192,7 @@ void KvPlugin::make_components() {
   auto* checks = parts.add<ReplicaChecks>(&shared_, backups_->views(),
                                           config->duration_ns("verify_period", kVerifyNs));
   auto* scheduler = parts.add<Scheduler>(&shared_, control_, gatherer_, genesis_);
-  auto* verbs = parts.add<ClusterVerbs>(&shared_, control_, scheduler);
+  verbs_ = parts.add<ClusterVerbs>(&shared_, control_, scheduler);
   parts.add<Admissions>(&shared_, control_, scheduler);
   auto* introductions = parts.add<Introductions>(host(), control_, yaml_.peers);
   auto* recovery = parts.add<Recovery>(&shared_, control_, introductions->unknown_members());
@@ -204,7 +208,7 @@ void KvPlugin::make_components() {
       {&shared_, gatherer_, needed<Membership>(host()), last_backup, gateway_.samplers(),
        [this](const Presented& caller) { return gateway_.readable_keys(caller); }},
       &parts, &operations_.documents);
-  add_cluster_actions(verbs, transfers, checks, &operations_.actions);
+  add_cluster_actions(verbs_, transfers, checks, &operations_.actions);
   recovery->add_actions(&operations_.actions);
   auto* quotas = parts.add<QuotaMonitor>(&shared_, &quota_gate_);
   parts.add<QuotaAdmin>(host()->loop(0), control_, quotas)->add_actions(&operations_.actions);
@@ -241,6 +245,15 @@ void KvPlugin::make_access_components() {
   parts.add<AuditQuery>(host()->loop(0), rpc_.get(), access->audit)
       ->add_actions(&operations_.actions);
   add_lease_listing(&shared_, access, &operations_.actions);
+  make_encryption_components(store);
+}
+
+void KvPlugin::make_encryption_components(RuleStore* rules) {
+  Components& parts = *components_;
+  auto* own = parts.add<NodeEncryption>(host(), [rules] { return rules->rewrite(); });
+  parts.add<EncryptionAdmin>(host()->loop(0), rpc_.get(), gatherer_, own)
+      ->add_actions(&operations_.actions, verbs_);
+  parts.add<ExportReader>(host())->add_actions(&operations_.actions);
 }
 
 void KvPlugin::make_instruments() {

@@ -32,6 +32,7 @@
 
 namespace grey::kv {
 
+class ClusterVerbs;
 class HotStorage;
 
 class KvPlugin final : public PluginBase, private PeerHandler, private MetricRefresher {
@@ -66,6 +67,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   void make_instruments();
   void make_components();
   void make_access_components();
+  void make_encryption_components(RuleStore* rules);
   void joined(const GenesisRecord& record);
   Async<> begin(std::shared_ptr<const Topology> topology, Control::ReplicasAtStart replicas);
   void set_topology(const std::shared_ptr<const Topology>& topology);
@@ -92,6 +94,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   InitialData* initial_data_ = nullptr;
   Genesis* genesis_ = nullptr;
   Gatherer* gatherer_ = nullptr;
+  ClusterVerbs* verbs_ = nullptr;
   Expulsion* expulsion_ = nullptr;
   Departure* departure_ = nullptr;
   Backups* backups_ = nullptr;

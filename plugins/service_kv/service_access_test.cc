@@ -26,7 +26,7 @@ struct AccessTest : ServiceTest {
       rules.tokens["reader"] = {sha256("reader"), {"reader"}, 0, kReaderExpiresMs};
       rules.tokens["root"] = {sha256("root"), {"admin"}, 0, 0};
       server.node.identity.level = server.node.identity.highest_level = kTxnLevel;
-      ASSERT_TRUE(save_access_file(&server.node.files, encode_access_rules(rules)).ok());
+      ASSERT_TRUE(save_access_file(&server.node.files, nullptr, encode_access_rules(rules)).ok());
     };
     make(3);
   }

@@ -15,8 +15,9 @@ constexpr uint64_t kRulesRetryNs = 5'000'000'000;
 
 }  // namespace
 
-RuleStore::RuleStore(Host* host) : JobComponent(host->loop(0)), host_(host) {
-  load_status_ = load_access_file(host->files(), &loaded_rules_);
+RuleStore::RuleStore(Host* host)
+    : JobComponent(host->loop(0)), host_(host), keys_(query_interface<DataKeys>(host)) {
+  load_status_ = load_access_file(host->files(), keys_.get(), &loaded_rules_);
   if (load_status_.code == StatusCode::not_found) return;
   if (load_status_.ok()) {
     rules_ = encode_access_rules(loaded_rules_);
@@ -61,13 +62,21 @@ Async<bool> RuleStore::saved() {
   co_return !writing_ && !dirty_;
 }
 
+Async<bool> RuleStore::rewrite() {
+  if (rules_.empty() || scope_.stopping()) co_return false;
+  dirty_ = true;
+  scope_.spawn(write());
+  const bool is_saved = co_await saved();
+  co_return is_saved;
+}
+
 Async<> RuleStore::write() {
   if (std::exchange(writing_, true)) co_return;
   // The rules may change during a write.
   while (!scope_.stopping() && std::exchange(dirty_, false)) {
     Status status = ok_status();
     const auto save_files = [this, &status, rules = rules_, secret = unsaved_secret_] {
-      if (!rules.empty()) status = save_access_file(host_->files(), rules);
+      if (!rules.empty()) status = save_access_file(host_->files(), keys_.get(), rules);
       if (!status.ok() || secret.empty()) return;
       const std::string line = secret + "\n";
       status = save_small_file(host_->files(), kLocalTokenPath, {line.begin(), line.end()},

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "grey/encryption.h"
 #include "grey/glue/plugin.h"
 #include "layout/access_rules.h"
 #include "runtime/alarm.h"
@@ -32,12 +33,15 @@ class RuleStore final : public JobComponent {
   void forget();
   // Waits for the writes in progress. False: the last one has failed.
   Async<bool> saved();
+  // Saves the current rules under the active data key. False if that fails, or if there are none.
+  Async<bool> rewrite();
 
  private:
   void create_local_token();
   Async<> write();
 
   Host* const host_;
+  const Ref<DataKeys> keys_;  // null without encryption at rest
   Alarm retry_{&scope_, [this] { scope_.spawn(write()); }};
   Status load_status_ = ok_status();
   AccessRules loaded_rules_;

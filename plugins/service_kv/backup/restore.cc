@@ -72,7 +72,9 @@ class Restoration final : private backup::ReaderHandler {
     if (status.ok() && !filler_->is_durable()) {
       return "the storage engine is not persistent; choose another storage.engine";
     }
-    if (status.ok() && !rules_.empty()) status = save_access_file(host_->files(), rules_);
+    if (status.ok() && !rules_.empty()) {
+      status = save_access_file(host_->files(), query_interface<DataKeys>(host_).get(), rules_);
+    }
     if (status.ok()) status = save_restored_file(host_->files(), file_);
     return status.ok() ? "" : failure(status);
   }

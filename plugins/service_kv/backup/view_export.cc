@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "backup/encrypted_export.h"
 #include "backup/revision_bound.h"
 #include "backup/view_page.h"
 #include "grey/backup/writer.h"
@@ -16,7 +17,6 @@
 namespace grey::kv {
 namespace {
 
-constexpr char kExportDirectory[] = "quarantine";
 constexpr uint64_t kExportReserveBytes = 256 << 20;  // left free for the log and the engine
 constexpr uint64_t kExportRetryNs = 20'000'000;
 constexpr uint32_t kMaxExportRetries = 1500;  // of one page
@@ -71,15 +71,16 @@ backup::Heading export_heading(Router* router, uint32_t group, StorageView* view
 // The file of an export. Its methods block.
 class ExportFile {
  public:
-  ExportFile(Files* files, backup::Heading heading, uint32_t shard, uint32_t position,
+  ExportFile(Host* host, backup::Heading heading, uint32_t shard, uint32_t position,
              ExportKind kind)
-      : files_(files),
+      : files_(host->files()),
+        keys_(query_interface<DataKeys>(host)),
         shard_(shard),
         position_(position),
         kind_(kind),
         heading_(std::move(heading)),
         path_(std::string(kExportDirectory) + "/shard-" + std::to_string(shard) + "-" +
-              std::to_string(heading_.taken_ms) +
+              std::to_string(heading_.taken_ms) + (keys_ ? kEncryptedExportInfix : "") +
               (kind == ExportKind::corrupt ? kCorruptSuffix : ".backup")) {}
 
   const std::string& path() const { return path_; }
@@ -143,7 +144,7 @@ class ExportFile {
     return status.ok() ? files_->sync_directory(".") : status;
   }
 
-  Status append(const std::string& bytes) {
+  Status append(std::string bytes) {
     // The replacements need space too: this shard's, and those of other corrupt shards.
     uint64_t needed = kExportReserveBytes + totals_.bytes;
     if (kind_ == ExportKind::corrupt) needed += CorruptCopies(files_, shard_).bytes;
@@ -152,10 +153,12 @@ class ExportFile {
       return make_status(StatusCode::no_space,
                          "too little disk space would be left for the rebuild");
     }
+    if (keys_) bytes = ExportCipher(keys_.get()).encrypt(bytes, size_);
     return file_->write(std::exchange(size_, size_ + bytes.size()), view_of(bytes));
   }
 
   Files* const files_;
+  const Ref<DataKeys> keys_;  // null without encryption at rest
   const uint32_t shard_;
   const uint32_t position_;  // in the file
   const ExportKind kind_;
@@ -175,8 +178,7 @@ Async<Status> export_view(Router* router, FencedView view, uint32_t shard, Expor
   Scope* scope = router->calls();
   const uint32_t group = group_of_shard(shard);
   const uint32_t position = router->map().index_of_slot(router->map().slots(group).begin);
-  ExportFile file(host->files(), export_heading(router, group, view.view.get()), shard, position,
-                  kind);
+  ExportFile file(host, export_heading(router, group, view.view.get()), shard, position, kind);
   *path = file.path();
   std::optional<Status> result;
   std::string after;

@@ -21,11 +21,11 @@ std::string check_report_field(std::string_view name, const boost::json::value& 
     if (!value.is_string()) expected = "a string";
   } else if (name == "newest_ms" || name == "max_age_ms") {
     if (!value.is_int64() || value.get_int64() < 0) expected = "an integer from 0 to 2^63 - 1";
-  } else if (name == "continuous") {
+  } else if (name == "continuous" || name == "encrypted") {
     if (!value.is_bool()) expected = "true or false";
   } else {
-    return "a report has only the fields name, repository, newest_ms, max_age_ms, continuous and "
-           "error";
+    return "a report has only the fields name, repository, newest_ms, max_age_ms, continuous, "
+           "encrypted and error";
   }
   return expected ? "\"" + std::string(name) + "\" must be " + expected : "";
 }
@@ -71,6 +71,7 @@ std::string parse_backup_report(const boost::json::object& fields, uint64_t now_
   report->newest_ms = report_number(fields, "newest_ms");
   report->max_age_ms = report_number(fields, "max_age_ms");
   report->continuous = flag_at(fields, "continuous");
+  if (fields.contains("encrypted")) report->encrypted = flag_at(fields, "encrypted");
   report->error = report_text(fields, "error");
   if (report->newest_ms <= now_ms + kMaxRestorePointLeadMs) return "";
   return "\"newest_ms\" is " + elapsed_text(report->newest_ms - now_ms) +
@@ -88,6 +89,8 @@ boost::json::array describe_backup_reports(const BackupReports& reports, uint64_
     if (report.newest_ms != 0) out["age_ms"] = report.age_ms(now_ms);
     out["max_age_ms"] = report.max_age_ms;
     out["continuous"] = report.continuous;
+    out["encrypted"] = nullptr;
+    if (report.encrypted.has_value()) out["encrypted"] = *report.encrypted;
     out["overdue"] = report.is_overdue(now_ms);
     out["error"] = report.error;
     out["updated_ms"] = report.updated_ms;

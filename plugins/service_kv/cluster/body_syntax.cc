@@ -5,12 +5,12 @@
 namespace grey::kv {
 
 std::optional<Document> check_body_syntax(std::string_view operation, std::string_view body) {
-  const bool reads_body = operation == "members/add" || operation == "settings" ||
-                          operation == "transfer" || operation == "recover/plan" ||
-                          operation == "recover/apply" || operation == "quotas/set" ||
-                          operation == "backups/report" || operation == "split" ||
-                          operation == "keyspaces/create" || operation == "keyspaces/import" ||
-                          operation == "keyspaces/items" || operation == "reserved-keys/rename";
+  const bool reads_body =
+      operation == "members/add" || operation == "settings" || operation == "transfer" ||
+      operation == "recover/plan" || operation == "recover/apply" || operation == "quotas/set" ||
+      operation == "backups/report" || operation == "split" || operation == "keyspaces/create" ||
+      operation == "keyspaces/import" || operation == "keyspaces/items" ||
+      operation == "reserved-keys/rename" || operation.starts_with("encryption/");
   if (!reads_body || body.empty()) return std::nullopt;
   boost::system::error_code failure;
   boost::json::parser parser;

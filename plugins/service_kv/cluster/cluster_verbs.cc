@@ -50,7 +50,13 @@ Async<Document> ClusterVerbs::serve_client(VerbRequest request) {
   co_return describe_own_removal(request).value_or(response);
 }
 
+void ClusterVerbs::serve_on_any_node(const std::string& name, NodeVerb serve) {
+  node_verbs_.emplace(name, std::move(serve));
+}
+
 Async<Document> ClusterVerbs::serve_peer(VerbRequest request) {
+  const auto node_verb = node_verbs_.find(action_name(request.name));
+  if (node_verb != node_verbs_.end()) co_return co_await node_verb->second(request);
   const ControlLeader leader = co_await control_->leader();
   if (scope_.stopping()) co_return shutting_down();
   if (topology_ && leader.node == topology_->own_number) co_return co_await carry_out(request);

@@ -5,6 +5,7 @@
 #define GREY_SERVICE_KV_CLUSTER_VERBS_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,6 +21,7 @@ namespace grey::kv {
 class ClusterVerbs final : public JobComponent {
  public:
   using Done = std::function<void(Document)>;
+  using NodeVerb = std::function<Async<Document>(VerbRequest)>;
 
   ClusterVerbs(RouterShared* shared, Control* control, Scheduler* scheduler);
 
@@ -28,6 +30,8 @@ class ClusterVerbs final : public JobComponent {
   void request(VerbRequest request, Done done);
   // Responds from this node's control state, so it needs no quorum.
   void get_settings(uint64_t deadline_ns, const Done& done);
+  // Passes a peer's request for the action, or for its preview, to `serve`, whichever node leads.
+  void serve_on_any_node(const std::string& name, NodeVerb serve);
   // This node has left the cluster: from now on it responds from its last control state.
   void set_expelled(const std::string& why) override;
 
@@ -83,6 +87,7 @@ class ClusterVerbs final : public JobComponent {
   RouterShared* shared_;
   Control* control_;
   Scheduler* scheduler_;
+  std::map<std::string, NodeVerb, std::less<>> node_verbs_;
   std::shared_ptr<const Topology> topology_;
   Scope relays_{&scope_};  // owns no jobs; stopping it interrupts the relayed requests
   std::string expelled_;  // why this node is no longer a member; empty while it is one

@@ -8,7 +8,8 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint8_t kBackupReportVersion = 1;
+constexpr uint8_t kBackupReportVersion = 2;
+constexpr uint32_t kEncryptedReportLevel = 5;  // of version 2
 constexpr char kBackupReportPrefix[] = "backup/";
 constexpr uint64_t kOneOffErrorLifetimeMs = uint64_t{48} * 3'600'000;
 // Every node reloads the control state after a write, so identical reports are rarely stored.
@@ -36,7 +37,7 @@ bool BackupReport::is_failing(uint64_t now_ms) const {
 std::string encode_backup_report(const BackupReport& report) {
   std::string record;
   WireWriter<std::string> out(&record);
-  out.number(kBackupReportVersion);
+  out.number<uint8_t>(report.encrypted.has_value() ? kBackupReportVersion : 1);
   out.text(report.repository);
   out.number(report.newest_ms);
   out.number(report.max_age_ms);
@@ -44,12 +45,14 @@ std::string encode_backup_report(const BackupReport& report) {
   out.text(report.error);
   out.number(report.first_ms);
   out.number(report.updated_ms);
+  if (report.encrypted.has_value()) out.number(static_cast<uint8_t>(*report.encrypted));
   return record;
 }
 
 std::optional<BackupReport> decode_backup_report(std::string_view record) {
   WireReader in(view_of(record));
-  if (in.number<uint8_t>() != kBackupReportVersion) return std::nullopt;
+  const auto version = in.number<uint8_t>();
+  if (version == 0 || version > kBackupReportVersion) return std::nullopt;
   BackupReport report;
   report.repository = std::string(in.text());
   report.newest_ms = in.number<uint64_t>();
@@ -58,6 +61,7 @@ std::optional<BackupReport> decode_backup_report(std::string_view record) {
   report.error = std::string(in.text());
   report.first_ms = in.number<uint64_t>();
   report.updated_ms = in.number<uint64_t>();
+  if (version >= 2) report.encrypted = in.number<uint8_t>() != 0;
   if (!in.done()) return std::nullopt;
   return report;
 }
@@ -84,6 +88,7 @@ BackupReportOutcome store_backup_report(const std::string& name, BackupReport re
                                         uint64_t now_ms, ControlState* state) {
   const BackupReports reports = backup_reports_of(*state);
   report.first_ms = now_ms;
+  if (state->cluster.level < kEncryptedReportLevel) report.encrypted.reset();
   if (const auto found = reports.find(name); found != reports.end()) {
     const BackupReport& stored = found->second;
     report.newest_ms = std::max(report.newest_ms, stored.newest_ms);

@@ -21,9 +21,10 @@ struct BackupReport {
   uint64_t newest_ms = 0;   // of the newest stored restore point; 0: there is none
   uint64_t max_age_ms = 0;  // 0: it only gets one-off backups
   bool continuous = false;
-  std::string error;        // of the last attempt
-  uint64_t first_ms = 0;    // when the repository was first reported
-  uint64_t updated_ms = 0;  // when this record was written
+  std::string error;                             // of the last attempt
+  uint64_t first_ms = 0;                         // when the repository was first reported
+  uint64_t updated_ms = 0;                       // when this record was written
+  std::optional<bool> encrypted = std::nullopt;  // none: not reported, or below feature level 5
 
   bool operator==(const BackupReport&) const = default;
   bool is_scheduled() const { return max_age_ms != 0; }

@@ -71,7 +71,7 @@ struct KeyspaceFixture : ServiceTest {
     prepare = [this, level](Server& server) {
       server.node.identity.level = server.node.identity.highest_level = level;
       if (rules.tokens.empty()) return;
-      ASSERT_TRUE(save_access_file(&server.node.files, encode_access_rules(rules)).ok());
+      ASSERT_TRUE(save_access_file(&server.node.files, nullptr, encode_access_rules(rules)).ok());
     };
     make(3);
     world.run_for(3000);

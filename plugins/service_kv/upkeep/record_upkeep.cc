@@ -10,6 +10,7 @@
 #include "grey/glue/finding.h"
 #include "grey/glue/sized.h"
 #include "grey/storage.h"
+#include "layout/access_file.h"
 #include "layout/engine_owner.h"
 #include "layout/growth_marker.h"
 #include "layout/placement.h"
@@ -104,6 +105,7 @@ Status check_split_records(Host* host, Storage* storage, Examiner* examiner, Sha
 }  // namespace
 
 Status RecordUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
+  if (const Status status = check_access_file_key(host_, error); !status.ok()) return status;
   const Identity identity = own_identity(host_);
   const BothRecords found(host_->files());
   for (const Status& status : {found.first, found.copy}) {

@@ -1,0 +1,33 @@
+// The action encryption/decrypt, which reads a replica's copy in the quarantine directory. Only the
+// node that wrote the file has its key.
+#ifndef GREY_SERVICE_KV_ENCRYPTION_EXPORT_READER_H_
+#define GREY_SERVICE_KV_ENCRYPTION_EXPORT_READER_H_
+
+#include <string>
+
+#include "cluster/admin_operations.h"
+#include "grey/encryption.h"
+#include "runtime/component.h"
+
+namespace grey::kv {
+
+// The response to the action's JSON `arguments`. `keys` may be null. Blocks.
+Document read_export_page(Files* files, DataKeys* keys, const std::string& arguments);
+
+// On loop 0. Reads one page at a time.
+class ExportReader final : public JobComponent {
+ public:
+  explicit ExportReader(Host* host) : JobComponent(host->loop(0)), host_(host) {}
+
+  void add_actions(AdminTable* actions);
+
+ private:
+  Async<Document> read(std::string arguments);
+
+  Host* const host_;
+  bool is_reading_ = false;
+};
+
+}  // namespace grey::kv
+
+#endif  // GREY_SERVICE_KV_ENCRYPTION_EXPORT_READER_H_

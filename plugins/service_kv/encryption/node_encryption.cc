@@ -1,0 +1,169 @@
+#include "encryption/node_encryption.h"
+
+#include <utility>
+
+#include "grey/glue/status.h"
+#include "layout/access_file.h"
+#include "runtime/loops.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint64_t kUsagePeriodNs = 30'000'000'000;
+constexpr uint32_t kMaxUsageCallers = 64;
+constexpr char kNodeIsBusy[] = "the node is too busy; try again";
+constexpr char kNodeIsNotServing[] = "the node is starting or shutting down";
+
+template <typename Sized>
+Sized sized() {
+  Sized value{};
+  value.struct_size = sizeof(value);
+  return value;
+}
+
+bool needs_rewrite(const EncryptionUsage& usage) {
+  return usage.plaintext_bytes != 0 || usage.old_key_bytes != 0;
+}
+
+void set_encryption_gauges(Meter* meter, const NodeEncryptionState& state) {
+  const auto set = [meter](const char* name, const char* help, const char* labels, uint64_t value) {
+    Ref<Instrument>::adopt(meter->instrument(MetricKind::gauge, name, help, labels, nullptr, 0))
+        ->set(static_cast<double>(value));
+  };
+  const auto set_bytes = [&set](const char* labels, uint64_t bytes) {
+    set("grey_encryption_bytes",
+        "With encryption at rest, the size of this node's data files by state: plaintext, "
+        "old_key, active_key or quarantine. Measured every 30 s.",
+        labels, bytes);
+  };
+  set_bytes(R"(state="plaintext")", state.plaintext_bytes);
+  set_bytes(R"(state="old_key")", state.old_key_bytes);
+  set_bytes(R"(state="active_key")", state.active_key_bytes);
+  set_bytes(R"(state="quarantine")", state.keys.quarantine_bytes);
+  set("grey_encryption_rewriting", "1 while this node rewrites files under its active data key.",
+      "", state.rewriting ? 1 : 0);
+  set("grey_encryption_key_timestamp_seconds",
+      "Unix time at which this node's active data key was created.", "",
+      state.keys.active_since_unix_ms / 1000);
+}
+
+}  // namespace
+
+NodeEncryption::NodeEncryption(Host* host, RewriteRules rewrite_rules)
+    : JobComponent(host->loop(0)),
+      host_(host),
+      keys_(query_interface<DataKeys>(host)),
+      rotation_(query_interface<KeyRotation>(host)),
+      rewrite_rules_(std::move(rewrite_rules)) {
+  if (!keys_) return;
+  if (Object* engine = host->interface_of(StorageEncryption::kInterfaceId)) {
+    stores_.push_back({"the storage engine", static_cast<StorageEncryption*>(engine)});
+  }
+  if (Object* log = host->interface_of(ConsensusEncryption::kInterfaceId)) {
+    stores_.push_back({"the consensus log", static_cast<ConsensusEncryption*>(log)});
+  }
+}
+
+void NodeEncryption::set_topology(const std::shared_ptr<const Topology>& /*topology*/) {
+  if (!std::exchange(is_member_, true) && keys_) scope_.spawn(refresh_metrics());
+}
+
+Async<> NodeEncryption::refresh_metrics() {
+  bool is_running = !scope_.stopping();
+  while (is_running) {
+    co_await rounds_.current();
+    is_running = co_await scope_.sleep(kUsagePeriodNs);
+  }
+}
+
+Async<NodeEncryptionState> NodeEncryption::state(bool starts_rewrite) {
+  NodeEncryptionState refusal;
+  if (!keys_) co_return refusal;
+  if (callers_ >= kMaxUsageCallers) refusal.error = kNodeIsBusy;
+  // Before it has joined, the node may have access rules from a backup, which it must discard.
+  if (!is_member_) refusal.error = kNodeIsNotServing;
+  if (!refusal.error.empty()) co_return refusal;
+  if (starts_rewrite) ++rewrites_requested_;
+  ++callers_;
+  const auto result = co_await rounds_.next();
+  --callers_;
+  co_return *result;
+}
+
+Async<NodeEncryptionState> NodeEncryption::run_round() {
+  NodeEncryptionState state;
+  if (scope_.stopping()) {
+    state.error = kNodeIsNotServing;
+    co_return state;
+  }
+  const uint64_t requested = rewrites_requested_;
+  const bool starts_rewrite = requested != rewrites_started_;
+  auto rules = sized<EncryptionUsage>();
+  const auto work = [&] { state = measure(starts_rewrite, &rules); };
+  const bool has_run = co_await on_worker(scope_.loop(), host_->workers(), work);
+  if (!has_run) {
+    state.error = kNodeIsBusy;
+    co_return state;
+  }
+  rewrites_started_ = requested;
+  if (!needs_rewrite(rules)) {
+    are_rules_saved_ = true;
+  } else if (starts_rewrite) {
+    are_rules_saved_ = co_await rewrite_rules_();
+  }
+  if (!are_rules_saved_) {
+    state.add_obstacle(std::string(kAccessFilePath) + " cannot be rewritten; see the node's log");
+  }
+  if (state.error.empty()) set_encryption_gauges(host_->meter(), state);
+  co_return state;
+}
+
+NodeEncryptionState NodeEncryption::measure(bool starts_rewrite, EncryptionUsage* rules) const {
+  NodeEncryptionState state;
+  state.is_enabled = true;
+  const auto check = [&state](Status status, const char* failure, const char* subject) {
+    if (!status.ok()) state.error = std::string(failure) + subject + ": " + describe(status);
+    return status.ok();
+  };
+  // First, so that a concurrent rotation cannot make files appear to be under the newer key.
+  state.keys = sized<KeyState>();
+  state.keys.active_key = keys_->active_key();
+  if (rotation_) rotation_->key_state(&state.keys);
+  for (const Store& store : stores_) {
+    auto usage = sized<EncryptionUsage>();
+    if (!check(store.files->encryption_usage(&usage), "cannot examine ", store.name)) continue;
+    if (starts_rewrite && needs_rewrite(usage) &&
+        check(store.files->start_rewrite(), "cannot rewrite ", store.name)) {
+      usage.rewriting = 1;
+    }
+    state.add(usage);
+  }
+  check(add_access_file_usage(host_->files(), keys_.get(), rules), "cannot examine ",
+        kAccessFilePath);
+  state.add(*rules);
+  return state;
+}
+
+Async<NodeRotation> NodeEncryption::rotate(bool is_dry_run) {
+  NodeRotation result;
+  if (!rotation_) result.error = keys_ ? "the node cannot rotate its keys" : kEncryptionIsOff;
+  if (is_rotating_) result.error = "another rotation is in progress";
+  if (scope_.stopping()) result.error = kNodeIsNotServing;
+  if (!result.error.empty()) co_return result;
+  const auto work = [&] {
+    result.before = result.after = sized<KeyState>();
+    rotation_->key_state(&result.before);
+    auto error = sized<ErrorText>();
+    const Status status = rotation_->rotate_keys(is_dry_run ? 1 : 0, &result.after, &error);
+    if (!status.ok()) result.error = error.text[0] != '\0' ? error.text : describe(status);
+  };
+  is_rotating_ = true;
+  Awaited<bool> ended;
+  scope_.spawn(on_worker(scope_.loop(), host_->workers(), work), ended.callback());
+  const bool has_run = co_await ended;
+  is_rotating_ = false;
+  if (!has_run) result.error = kNodeIsBusy;
+  co_return result;
+}
+
+}  // namespace grey::kv
