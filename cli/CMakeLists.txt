@@ -50,7 +50,7 @@ target_link_libraries(greyctl_chain PUBLIC grey::backup)
 # Each element lists the directories that form one translation unit in a unity build.
 set(sources "")
 set(tests "")
-foreach(batch IN ITEMS "tls,certs,." "coordination,doctor" "verbs" "import,backup,repository" "etcd")
+foreach(batch IN ITEMS "tls,certs,." "coordination,doctor" "verbs" "import,backup,repository" "etcd" "encryption")
   string(REPLACE "," ";" patterns ${batch})
   list(TRANSFORM patterns APPEND /*.cc)
   file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${patterns})

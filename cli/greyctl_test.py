@@ -597,7 +597,7 @@ class PluginAndConfigTest(NodeTest):
     def test_a_new_plugin_has_its_name_everywhere(self):
         with tempfile.TemporaryDirectory() as folder:
             made = os.path.join(folder, "my_own")
-            for kind in ("storage", "api", "metrics", "transport", "membership", "consensus"):
+            for kind in ("storage", "api", "metrics", "transport", "membership", "consensus", "key_provider"):
                 self.run_ok("plugin", "new", kind, "my_own", cwd=folder)
                 for path, _, names in os.walk(made):
                     for name in names:
@@ -622,7 +622,7 @@ class PluginAndConfigTest(NodeTest):
             warnings = {"identity": "must not store files"}
             for file in os.listdir(os.path.join(os.path.dirname(GREYCTL), "../lib/grey/plugins")):
                 stem = file.removesuffix(".so")
-                warnings |= {stem: f"overwrite Grey's {file}", stem.partition("_")[2]: f"{file} is also named"}
+                warnings |= {stem: f"overwrite Grey's {file}", stem.rpartition("_")[2]: f"{file} is also named"}
             for name, warning in warnings.items():
                 result = run("plugin", "new", "api", name, cwd=folder)
                 self.assertEqual(result.returncode, 0, result.stderr)

@@ -61,7 +61,9 @@ void serve_term(Context& context, const ServiceOptions& options, const Repositor
   log.event("leader", "Taking backups to " + escape_for_display(repository.location()));
   ClusterSource source(*api, repository.id(), options.chain, term.get_token());
   StatusReporter reporter(
-      *api, {repository.id(), repository.location(), max_age_of(options.agent), is_continuous},
+      *api,
+      {repository.id(), repository.location(), stores_encrypted(context, repository),
+       max_age_of(options.agent), is_continuous},
       term.get_token());
   AgentHooks hooks;
   hooks.check_leadership = [&] {

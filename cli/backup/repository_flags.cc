@@ -79,6 +79,10 @@ Repository open_repository(const Context& context, const std::string& flag,
   return repository;
 }
 
+bool stores_encrypted(const Context& context, const Repository& repository) {
+  return repository.is_encrypted() || !server_encryption(context).algorithm.empty();
+}
+
 void check_repository(const Context& context, const std::string& flag) {
   if (open_store(context, flag, {})->get(kDescriptorName)) {
     open_repository(context, flag, Repository::IfAbsent::fail);

@@ -21,6 +21,9 @@ std::vector<Flag> reader_flags();
 Repository open_repository(const Context& context, const std::string& flag,
                            Repository::IfAbsent if_absent, const std::stop_token& stop = {});
 
+// Whether greyctl encrypts the repository, or asks S3 to.
+bool stores_encrypted(const Context& context, const Repository& repository);
+
 // Checks what open_repository() would, without creating anything.
 void check_repository(const Context& context, const std::string& flag);
 

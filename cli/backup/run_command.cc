@@ -91,7 +91,8 @@ void back_up_once(Context& context, Retention retention, AgentLog& log,
                   const std::stop_token& stop) {
   const Repository repository = open_repository(context, "to", Repository::IfAbsent::create, stop);
   ClusterSource source(context.api(), repository.id(), {}, stop);
-  StatusReporter reporter(context.api(), {repository.id(), repository.location()}, stop);
+  const bool encrypted = stores_encrypted(context, repository);
+  StatusReporter reporter(context.api(), {repository.id(), repository.location(), encrypted}, stop);
   StoredFull stored;
   try {
     stored = store_manual_backup(context, repository, source, log, stop);

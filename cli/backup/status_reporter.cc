@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 
+#include "api_failure.h"
 #include "encoding.h"
 #include "failure.h"
 #include "json_view.h"
@@ -26,6 +27,19 @@ std::string report_text(const std::string& text) {
   return result.substr(0, end) + "...";
 }
 
+void send_report(Api& api, boost::json::object document) {
+  try {
+    call_if_supported(api, {.method = "POST",
+                            .target = kReportsPath + ("?" + api.timeout_parameter()),
+                            .headers = {{"Content-Type", "application/json"}},
+                            .body = boost::json::serialize(document)});
+  } catch (const ResponseFailure& failure) {
+    // Version 0.3.0 rejects this field.
+    if (failure.status() != 400 || document.erase("encrypted") == 0) throw;
+    send_report(api, std::move(document));
+  }
+}
+
 }  // namespace
 
 StatusReporter::StatusReporter(const Api& api, ReportedRepository repository,
@@ -33,19 +47,17 @@ StatusReporter::StatusReporter(const Api& api, ReportedRepository repository,
     : api_(api.clone(api.timeout(), stop)), repository_(std::move(repository)) {}
 
 std::string StatusReporter::report(uint64_t newest_ms, const std::string& error) {
-  const boost::json::object document{
+  boost::json::object document{
       {"name", report_name(repository_.id, repository_.max_age.count() != 0)},
       {"repository", report_text(repository_.location)},
       {"newest_ms", newest_ms},
       {"max_age_ms", repository_.max_age.count()},
       {"continuous", repository_.continuous},
+      {"encrypted", repository_.encrypted},
       {"error", report_text(error)}};
   std::string problem;
   try {
-    call_if_supported(*api_, {.method = "POST",
-                              .target = kReportsPath + ("?" + api_->timeout_parameter()),
-                              .headers = {{"Content-Type", "application/json"}},
-                              .body = boost::json::serialize(document)});
+    send_report(*api_, std::move(document));
   } catch (const Failure& failure) {
     problem = std::string("cannot report the backup's status to the cluster: ") + failure.what();
   }

@@ -13,6 +13,7 @@ namespace greyctl::backups {
 struct ReportedRepository {
   std::string id;
   std::string location;
+  bool encrypted = false;
   std::chrono::milliseconds max_age{0};  // 0 for a single backup.
   bool continuous = false;
 };

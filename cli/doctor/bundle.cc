@@ -27,9 +27,8 @@ std::string bundle_readme(const Documents& documents) {
   out << "\nFiles\n  findings.txt, findings.json: the results of the checks\n";
   for (const DocumentSource& source : kDocumentSources) {
     const std::string& error = (documents.*source.document).error;
-    out << "  " << source.name << ".json: "
-        << (error.empty() ? std::string("GET /v1/cluster/") + source.name : "missing: " + error)
-        << '\n';
+    out << "  " << source.name
+        << ".json: " << (error.empty() ? "GET " + source.path() : "missing: " + error) << '\n';
   }
   out << "\nThe bundle has no keys, values, tokens, private keys, access rules, audit entries or\n"
          "logs, and no quota prefixes or client identities. It does have node ids, host names,\n"

@@ -11,6 +11,7 @@ std::vector<CheckResult> run_checks(const Documents& documents, BackupAgeLimit m
     results.push_back(check(documents));
   }
   results.push_back(check_backup(documents, max_backup_age));
+  if (const auto encryption = check_encryption(documents)) results.push_back(*encryption);
   results.push_back(check_jobs(documents));
   results.push_back(check_status(documents, results));
   return results;

@@ -27,6 +27,9 @@ CheckResult check_jobs(const Documents& documents);
 // backup_check.cc
 CheckResult check_backup(const Documents& documents, BackupAgeLimit max_age);
 
+// encryption_check.cc. Null if no member is known to use encryption at rest.
+std::optional<CheckResult> check_encryption(const Documents& documents);
+
 // shard_check.cc
 CheckResult check_shards(const Documents& documents);
 

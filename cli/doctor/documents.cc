@@ -25,7 +25,7 @@ Document fetch_document(Api& api, const DocumentSource& source, const Documents&
   if (source.reads_shards && lacks_shard_leaders(earlier.status)) {
     return {.error = "some shards have no leader"};
   }
-  const std::string path = std::string("/v1/cluster/") + source.name;
+  const std::string path = source.path();
   try {
     boost::json::value body = parse_document(api.get(path));
     if (!value_at(body, source.required_field).is_null()) return {.body = std::move(body)};

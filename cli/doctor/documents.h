@@ -28,18 +28,22 @@ struct Documents {
   Document quotas;
   Document keyspaces;
   Document reserved_keys;
+  Document encryption;
 };
 
 struct DocumentSource {
-  const char* name;            // The path below /v1/cluster/.
+  const char* name;            // The path below `parent`.
   const char* required_field;  // Tells the document from another server's response.
   Document Documents::*document;
   // The body for a cluster whose release or feature level lacks the route. Null: that is an error.
   const char* when_unsupported = nullptr;
   bool reads_shards = false;  // Its request would only time out while a shard has no leader.
+  const char* parent = "/v1/cluster/";
+
+  std::string path() const { return std::string(parent) + name; }
 };
 
-inline constexpr std::array<DocumentSource, 8> kDocumentSources = {{
+inline constexpr std::array<DocumentSource, 9> kDocumentSources = {{
     {"status", "state", &Documents::status},
     {"members", "members", &Documents::members},
     {"jobs", "jobs", &Documents::jobs},
@@ -48,6 +52,7 @@ inline constexpr std::array<DocumentSource, 8> kDocumentSources = {{
     {"quotas", "quotas", &Documents::quotas, R"({"quotas":[]})"},
     {"keyspaces", "keyspaces", &Documents::keyspaces, R"({"keyspaces":[]})", true},
     {"reserved-keys", "hidden_keys", &Documents::reserved_keys, "{}", true},
+    {"encryption", "nodes", &Documents::encryption, "{}", false, "/v1/"},
 }};
 
 // Records a failed request in its Document. Throws Failure(kUnreachable) only if no endpoint

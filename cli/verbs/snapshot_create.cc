@@ -115,6 +115,8 @@ Command snapshot_create_command() {
               "Writes pause for a few milliseconds at the start; the backup records how long.\n"
               "It is written to FILE.partial and replaces FILE only when complete, verified and\n"
               "synced. Only its owner can read it.\n"
+              "The file is plaintext, even with encryption at rest. For encrypted backups, use\n"
+              "greyctl backup run with --encryption-key-file.\n"
               "A stale backup needs no quorum. It copies each shard from the reachable replica\n"
               "with the newest log, and reports which writes it may lack. If it lacks whole\n"
               "shards, the exit status is 1, and an existing FILE is kept: the backup is then\n"

@@ -1,5 +1,6 @@
 #include "verbs/verbs.h"
 #include "command_table.h"
+#include "encryption/commands.h"
 
 namespace greyctl {
 namespace {
@@ -76,6 +77,13 @@ const std::vector<TaskGroup> kCommandTable = {
          {certs_create_command, writes_files},
          {certs_status_command, reads},
          {cluster_rotate_gossip_key_command, changes, kStartsJob},
+     }},
+    {"Encryption at rest",
+     {
+         {encryption::status_command, reads},
+         {encryption::rotate_command, changes},
+         {encryption::rewrite_command, changes},
+         {encryption::decrypt_command, writes_files},
      }},
     {"Quotas and etcd keyspaces",
      {

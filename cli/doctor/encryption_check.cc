@@ -1,0 +1,130 @@
+// Finds what still exposes the data of a cluster that uses encryption at rest.
+#include <algorithm>
+
+#include "doctor/checks.h"
+#include "doctor/node_reports.h"
+#include "doctor/phrases.h"
+#include "json_view.h"
+
+namespace greyctl::doctor {
+namespace {
+
+constexpr char kEncryptionStatusCommand[] = "greyctl encryption status";
+constexpr char kEncryptionRewriteCommand[] = "greyctl encryption rewrite";
+// For an agent to store and report what it has downloaded.
+constexpr double kUploadGraceMs = 600'000;
+
+bool uses_encryption(const Documents& documents) {
+  const auto reports_it = [](const boost::json::value& node) {
+    return field(node, "state") == "encrypted" || field(node, "state") == "partial";
+  };
+  const auto configures_it = [](const boost::json::value& node) {
+    return std::ranges::any_of(list_at(node, "plugins"), [](const boost::json::value& plugin) {
+      return field(plugin, "kind") == "key_provider";
+    });
+  };
+  return std::ranges::any_of(list_at(documents.encryption.body, "nodes"), reports_it) ||
+         std::ranges::any_of(list_at(documents.diagnostics.body, "nodes"), configures_it);
+}
+
+// The cause is completed with the nodes.
+void add_if_on_any_node(Finding finding, CheckResult* result) {
+  if (finding.nodes.empty()) return;
+  finding.cause += " on " + joined(finding.nodes) + ".";
+  result->findings.push_back(std::move(finding));
+}
+
+void add_unencrypted_files(const boost::json::array& nodes, CheckResult* result) {
+  Finding off{.id = "encryption.node_off",
+              .cause = "Other members encrypt their data, but encryption at rest is off",
+              .remedy = "Set security.encryption.key_provider, and restart one node at a time.",
+              .command = kEncryptionStatusCommand};
+  Finding plaintext{.id = "encryption.plaintext",
+                    .cause = "Plaintext from before encryption was enabled remains",
+                    .remedy = "Rewrite the files.",
+                    .command = kEncryptionRewriteCommand};
+  Finding quarantine{
+      .id = "encryption.quarantine",
+      .cause = "Quarantined files may be plaintext or under an old key",
+      .remedy = "Empty quarantine/ in the data directory when you no longer need it.",
+      .command = kEncryptionStatusCommand};
+  Finding old_keys{.id = "encryption.old_keys",
+                   .severity = Severity::advice,
+                   .cause = "Some data is still under an old data key",
+                   .remedy = "Rewrite the files if an earlier key may have been exposed.",
+                   .command = kEncryptionRewriteCommand};
+  for (const boost::json::value& node : nodes) {
+    const std::string id = field(node, "id");
+    if (field(node, "state") == "unknown")
+      result->unknown.push_back(id + ": " + field(node, "error"));
+    if (field(node, "state") == "off") off.nodes.push_back(id);
+    if (number_at(node, "plaintext_bytes") > 0) plaintext.nodes.push_back(id);
+    if (number_at(node, "quarantine_bytes") > 0) quarantine.nodes.push_back(id);
+    if (number_at(node, "old_key_bytes") > 0) old_keys.nodes.push_back(id);
+  }
+  for (const Finding& each : {off, plaintext, quarantine, old_keys})
+    add_if_on_any_node(each, result);
+}
+
+void add_plaintext_links(const Documents& documents, CheckResult* result) {
+  Finding finding{.id = "encryption.peer_links",
+                  .cause = "Peer links carry keys and values in plaintext, because TLS is off",
+                  .remedy = "Create certificates, and set security.tls.enabled on all nodes.",
+                  .command = "greyctl certs create --help"};
+  for (const NodeReport& node : nodes_reporting(documents, "config", result)) {
+    if (config_value(node, "security.tls.enabled", "false") != "true")
+      finding.nodes.push_back(node.id);
+  }
+  add_if_on_any_node(std::move(finding), result);
+}
+
+void add_plaintext_backups(const Documents& documents, CheckResult* result) {
+  if (!documents.status.error.empty()) return result->unknown.push_back(documents.status.error);
+  double reported_ms = 0;
+  bool has_agent = false;
+  for (const boost::json::value& report : list_at(documents.status.body, "backups")) {
+    reported_ms = std::max(reported_ms, number_at(report, "updated_ms").value_or(0));
+    has_agent = has_agent || number_at(report, "max_age_ms") > 0;
+    if (is_true(report, "encrypted")) continue;
+    const bool is_known = value_at(report, "encrypted").is_bool();
+    result->findings.push_back(
+        {.id = "encryption.backups",
+         .cause = "The backup repository " + field(report, "repository") +
+                  (is_known ? " is not encrypted." : " is not known to be encrypted."),
+         .remedy = is_known ? "Back up to a new repository with --encryption-key-file. Then delete "
+                              "this one, and run greyctl cluster set --forget-repository " +
+                                  shell_word(field(report, "name")) + "."
+                            : "Upgrade greyctl where backups run, and run greyctl cluster "
+                              "finalize. The next backup then reports whether it is encrypted.",
+         .command = "greyctl backup run --help"});
+  }
+  // Nodes record only the latest download, and cannot tell an agent's from any other.
+  const double served_ms = number_at(documents.diagnostics.body, "last_backup_ms").value_or(0);
+  const double age_ms = number_at(documents.diagnostics.body, "as_of_ms").value_or(0) - served_ms;
+  if (served_ms <= reported_ms || (has_agent && age_ms < kUploadGraceMs)) return;
+  result->findings.push_back(
+      {.id = "encryption.snapshot",
+       .cause = "The last backup was downloaded in plaintext, as by greyctl snapshot create, and "
+                "no repository has reported storing it.",
+       .remedy = "Encrypt or delete the file, and take backups with --encryption-key-file.",
+       .command = "greyctl backup run --help"});
+}
+
+}  // namespace
+
+std::optional<CheckResult> check_encryption(const Documents& documents) {
+  CheckResult result{.id = "encryption", .summary = "all members' data is encrypted at rest"};
+  if (!documents.encryption.error.empty()) {
+    result.unknown = {documents.encryption.error};
+    return result;
+  }
+  if (!uses_encryption(documents)) return std::nullopt;
+  const boost::json::array& nodes = list_at(documents.encryption.body, "nodes");
+  if (nodes.empty()) result.unknown = {"the endpoint's release cannot report on encryption"};
+  add_unencrypted_files(nodes, &result);
+  add_plaintext_links(documents, &result);
+  add_plaintext_backups(documents, &result);
+  return result;
+}
+
+}  // namespace greyctl::doctor

@@ -1,0 +1,54 @@
+#include "encryption/rewrite_progress.h"
+
+#include <boost/json.hpp>
+
+#include "failure.h"
+#include "json_view.h"
+
+namespace greyctl::encryption {
+
+uint64_t bytes_to_rewrite(const boost::json::value& node) {
+  if (field(node, "state") != "partial") return 0;
+  return count_field(node, "plaintext_bytes") + count_field(node, "old_key_bytes");
+}
+
+RewriteStep RewriteProgress::update(const boost::json::value& status,
+                                    std::chrono::milliseconds elapsed) {
+  RewriteStep step;
+  std::string quarantine;
+  for (const boost::json::value& node : array_field(status, "nodes")) {
+    const std::string id = field(node, "id");
+    const std::string state = field(node, "state");
+    if (state == "encrypted") continue;
+    if (state == "off") {
+      throw Failure(kFailed, "encryption is off on " + id +
+                                 "; set security.encryption.key_provider and restart the node");
+    }
+    std::string reason = field(node, "error") + field(node, "obstacle");
+    NodeProgress& progress = nodes_[id];
+    if (state == "partial") {
+      const uint64_t left = bytes_to_rewrite(node);
+      if (left == 0) {
+        quarantine = field(node, "id") + ": " + reason;
+        continue;
+      }
+      if (left < progress.left_bytes) progress.stalled = {};
+      progress.left_bytes = left;
+      step.needs_start = step.needs_start || !is_true(node, "rewriting");
+    }
+    step.left_bytes += progress.left_bytes;
+    if (!reason.empty()) step.waiting_for = field(node, "id") + ": " + reason;
+    if (reason.empty() && !is_true(node, "rewriting")) reason = "the rewrite has stopped";
+    if (!reason.empty()) progress.stalled += elapsed;
+    if (progress.stalled >= kLongestStall) {
+      throw Failure(kFailed,
+                    "the rewrite makes no progress on " + field(node, "id") + ": " + reason);
+    }
+  }
+  if (step.left_bytes == 0 && step.waiting_for.empty() && !quarantine.empty()) {
+    throw Failure(kFailed, "all live data is rewritten, but on " + quarantine);
+  }
+  return step;
+}
+
+}  // namespace greyctl::encryption
