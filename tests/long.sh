@@ -35,6 +35,7 @@ campaign_aged() {
   done
   for release in "${releases[@]}"; do
     build_release "$release"
+    GREY_RELEASED_GREYD=$(released_greyd "$release") python3 tests/encryption/downgrade_test.py
     for engine in rocksdb lmdb; do
       GREY_RELEASED_GREYD=$(released_greyd "$release") \
         python3 tests/aged/aged_test.py "ReleaseUpgrade.test_$engine"
@@ -59,6 +60,7 @@ campaign_simulation() {
   seq 0 9 | xargs -P "$(nproc)" -I {} \
     build/release/bin/greysim --seeds "1{}000..1{}999" --nodes both --target both
   build/release/bin/greysim --seeds 1..1000 --nodes both --target kv --scenario rolling
+  campaign_encryption
 }
 
 campaign_traffic() {
@@ -71,6 +73,13 @@ campaign_combined() {
   seq 0 9 | xargs -P "$(nproc)" -I {} \
     build/release/bin/greysim --seeds "{}000..{}999" --nodes both --target kv --clients combined
   python3 tests/combined/combined_test.py
+}
+
+campaign_encryption() {
+  seq 0 9 | xargs -P "$(nproc)" -I {} \
+    build/release/bin/greysim --seeds "{}000..{}299" --nodes both --target both --encryption --require-mark encryption:
+  seq 0 9 | xargs -P "$(nproc)" -I {} \
+    build/release/bin/greysim --seeds "{}000..{}199" --nodes both --target kv --clients combined --encryption
 }
 
 campaign_splits() {
@@ -116,7 +125,7 @@ campaign_sanitizers() {
   for preset in asan tsan; do
     cmake --preset "$preset" >/dev/null
     cmake --build "build/$preset" --target gtests greyd greyctl api_{etcd,http,resp} consensus_raft service_kv \
-      membership_swim metrics_prometheus storage_{lmdb,rocksdb} transport_{tcp,tls}
+      key_provider_file membership_swim metrics_prometheus storage_{lmdb,rocksdb} transport_{tcp,tls}
     TSAN_OPTIONS="suppressions=\"$PWD/tests/sanitizers/tsan.supp\" history_size=7 die_after_fork=0" \
       UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 \
       ctest --test-dir "build/$preset" --output-on-failure --no-tests=error -j "$(nproc)" -L gtest

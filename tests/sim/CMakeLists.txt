@@ -28,9 +28,9 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   keyspace/keyspace_call.cc keyspace/keyspace_model.cc keyspace/keyspace_truth.cc keyspace/keyspace_watcher.cc
   keyspace/keyspace_workload.cc keyspace/keyspace_restorer.cc keyspace/history_checker.cc combined/upgrade_operator.cc
   keyspace/keyspace_candidate.cc keyspace/keyspace_lister.cc keyspace/lease_limit_client.cc keyspace/range_deleter.cc
-  focused_faults.cc)
+  focused_faults.cc encryption/disk_search.cc encryption/encryption_operator.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
-  PRIVATE grey_commit greyd_levels greyd_plugin greyctl_chain)
+  PRIVATE grey::cipher grey_commit greyd_levels greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
 set(GREY_SIM_LIBRARIES greysim_parts
   greysim_transport_tcp greysim_transport_tls greysim_storage_memory greysim_consensus_raft greysim_service_kv)
@@ -225,6 +225,12 @@ grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target
   --require-mark "sim: combined:" --require-mark "sim: loops:" --require-mark "keyspace: a"
   --require-mark "keyspace: history is compacted by size" --require-mark "sim: keyspace: a restore")
 grey_test_needs(sim_smoke_combined api_resp)
+
+grey_add_sim_test(sim_smoke_encryption greysim --seeds 1..10 --nodes both --encryption
+  --require-mark "encryption: sim:" --require-mark "encryption: a " --require-mark "encryption: entries are")
+grey_add_sim_test(sim_smoke_encryption_kv greysim --seeds 1..3 --nodes both --target kv --clients combined --encryption)
+grey_test_needs(sim_smoke_encryption_kv api_resp)
+grey_add_mutant_test(keeps_outdated_bytes --seeds 1..100 --nodes both --encryption --expect "has unreported")
 
 # Only seeds from 1000 on have requests of several steps. A later --seeds overrides the first.
 grey_add_combined_mutant_test(delete_step_takes_new_keys "takes the wrong key" --seeds 1057..1500)

@@ -113,7 +113,7 @@ struct Totals {
     std::erase_if(missing, [](const std::string& name) {  // the default clients cannot reach these
       return name.starts_with("sim: combined:") || name.starts_with("sim: watch: all shards") ||
              name.starts_with("keyspace:") || name.starts_with("sim: keyspace:") ||
-             name.starts_with("sim: focus:");
+             name.starts_with("sim: focus:") || name.starts_with("encryption:");
     });
     for (const auto& [name, count] : faults) {
       if (count == 0) missing.push_back("the fault \"" + name + "\"");
@@ -190,6 +190,7 @@ std::string replay_command(const SimOptions& options, const std::string& program
   }
   if (options.lying_disk) command += " --lying-disk";
   if (options.tls) command += " --tls";
+  if (options.encryption) command += " --encryption";
   return command;
 }
 

@@ -19,7 +19,7 @@ constexpr char kUsage[] =
     "        [--target registers|kv|both] [--plugins static|DIR] [--storage FILE.so]\n"
     "        [--consensus FILE.so [--consensus-option NAME=VALUE]...]\n"
     "        [--membership FILE.so [--membership-option NAME=VALUE]...]\n"
-    "        [--sim-seconds S] [--trace] [--debug] [--scenario NAME]\n"
+    "        [--sim-seconds S] [--trace] [--debug] [--scenario NAME] [--encryption]\n"
     "        [--clients NAME] [--focus NAME] [--splits WHEN] [--require-mark PREFIX]...\n"
     "        [--min-operations N] [--require-marks] [--lying-disk] [--tls] [--expect TEXT]...\n"
     "greysim traffic [FLAGS]    counts messages between nodes; see greysim traffic --help\n"
@@ -40,6 +40,7 @@ constexpr char kUsage[] =
     "  --splits         whether the kv target splits shards: never, always or any (default:\n"
     "                   by seed)\n"
     "  --tls            use TLS between nodes; also inject certificate and date faults\n"
+    "  --encryption     enable encryption at rest, with random key rotations and rewrites\n"
     "  --storage        use your storage engine; a power failure discards unsynced data\n"
     "  --consensus      use your consensus plugin instead of Raft. Faults that do not apply to\n"
     "                   it are listed and left out; a single-replica plugin runs on one node\n"
@@ -151,6 +152,7 @@ bool parse_flag(const std::string& name, CommandLine* line) {
   if (name == "--debug") return line->options.debug_log = true;
   if (name == "--require-marks") return line->batch.require_marks = true;
   if (name == "--tls") return line->options.tls = true;
+  if (name == "--encryption") return line->options.encryption = true;
   if (name == "--lying-disk") return line->options.lying_disk = true;
   return false;
 }
@@ -178,6 +180,10 @@ bool parse(int count, char** arguments, CommandLine* line) {
   }
   // The small limits that seeds choose would refuse writes.
   if (line->options.scenario == grey::sim::Scenario::rolling) line->options.varies_plugins = false;
+  if (line->options.encryption && line->options.consensus) {
+    line->problem = "greysim: --encryption checks the built-in Raft log; omit --consensus\n";
+    return false;
+  }
   return check_focus(line);
 }
 

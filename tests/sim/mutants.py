@@ -29,6 +29,8 @@ RAFT_MUTANTS = {
         "core/leader.cc", "quorum_value(configuration(), write_quorum_, stored, &scratch_)",
         "BUG ? quorum_value(Configuration{.voters = configuration().voters}, write_quorum_, stored, &scratch_) : OLD"),
     "ignores_slow_disks": ("driver/slow_disk_detector.cc", "if (threshold_ns_ != 0)", "if (!BUG) OLD"),
+    # A reused segment keeps plaintext beyond its end.
+    "keeps_outdated_bytes": ("log/encryption/segment_files.cc", "is_outdated ?", "!BUG && OLD"),
 }
 PEER_MUTANTS = {
     # Any certificate from the CA can identify any node.

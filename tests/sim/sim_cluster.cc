@@ -5,6 +5,7 @@
 #include <cstring>
 #include <iterator>
 
+#include "encryption/encryption_operator.h"
 #include "grey/glue/mark.h"
 #include "levels.h"
 #include "sim_variety.h"
@@ -44,6 +45,7 @@ SimCluster::SimCluster(const SimOptions& options, const PluginSet& plugins)
       most_groups_(daemons_.size()),
       errors_before_(daemons_.size()) {
   if (options.tls) tls_ = std::make_unique<SimTls>(options.seed);
+  if (options.encryption) encryption_ = std::make_unique<EncryptionOperator>(this);
   observe_entries([this](uint32_t, uint32_t group, const CommittedEntry&) {
     if (group == 0 && !members_judge_.state().splits.empty()) has_split_ = true;
   });
@@ -94,6 +96,7 @@ void SimCluster::boot(uint32_t number, const Judges& judges) {
   const uint32_t loops = choose_loops(options_.seed, number, starts(number));
   testkit::SimProcess* process = machine.boot(loops);
   trace(machine.name() + " event loops: " + std::to_string(loops));
+  if (encryption_) encryption_->on_boot(process);
   daemons_[number - 1] =
       new SimDaemon(process, plugins_, options_, judges, &register_disks_[number - 1],
                     &engine_disks_[number], tls_.get(), bootstrap_peers(number));

@@ -14,6 +14,8 @@
 
 namespace grey::sim {
 
+class EncryptionOperator;
+
 // What a machine's image holds: the disk as it was at one moment.
 struct NodeImage {
   testkit::SimDisk disk;
@@ -35,6 +37,7 @@ class SimCluster {
   testkit::SimNetwork& network() { return network_; }
   RaftJudge& judge() { return judge_; }
   SimTls* tls() { return tls_.get(); }  // null without
+  EncryptionOperator* encryption() { return encryption_.get(); }  // null without --encryption
   // Of the kv target.
   MembersJudge& members_judge() { return members_judge_; }
   // By the committed entries of the control group.
@@ -159,6 +162,7 @@ class SimCluster {
 
   const SimOptions& options_;
   const PluginSet& plugins_;
+  std::unique_ptr<EncryptionOperator> encryption_;  // its keys must outlive the nodes
   testkit::SimWorld world_;
   testkit::SimNetwork network_;
   RaftJudge judge_;

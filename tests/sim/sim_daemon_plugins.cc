@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "grey/encryption.h"
 #include "grey/glue/plugin.h"
 #include "sim_daemon.h"
 #include "sim_variety.h"
@@ -50,6 +51,8 @@ bool SimDaemon::start_consensus() {
   } else if (const Ref<Plugin> raft = start_plugin(
                  plugins_.consensus, raft_options(options_, process_->node()->number()))) {
     consensus_ = query_interface<Consensus>(raft.get());
+    process_->interfaces[ConsensusEncryption::kInterfaceId] =
+        query_interface<ConsensusEncryption>(raft.get()).get();
   }
   if (!consensus_) return false;
   spy_ = std::make_unique<SpyConsensus>(process_, consensus_.get(), judges_);

@@ -97,6 +97,7 @@ struct SimOptions {
   bool debug_log = false;  // the plugins' debug lines too
   // A bug made on purpose, with which runs must fail: synced writes are not durable.
   bool lying_disk = false;
+  bool encryption = false;     // at rest; see encryption/encryption_operator.h
   bool varies_plugins = true;  // the seed chooses the engine and options; false: the defaults
   GivenPlugin consensus;   // replaces the built-in Raft
   GivenPlugin membership;  // without it, nodes run no membership plugin

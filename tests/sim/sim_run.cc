@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "encryption/encryption_operator.h"
 #include "ledger_client.h"
 #include "membership_checker.h"
 #include "nemesis.h"
@@ -98,6 +99,10 @@ class Run {
   RunResult run() {
     current_trace = &cluster_.world().trace();
     std::string failure = course();
+    if (failure.empty() && options_.encryption) {
+      failure = await([this] { return cluster_.encryption()->wind_up(); });
+      if (failure.empty()) failure = cluster_.verdict();
+    }
     if (failure.empty() && membership_) {
       failure = membership_->check_detection(
           [this](uint64_t until_ns, const auto& done) { return advance(until_ns, done); });
@@ -300,6 +305,7 @@ class Run {
   void heal() {
     if (txns_) txns_->faults().stop();
     if (splits_) splits_->stop();
+    if (options_.encryption) cluster_.encryption()->stop();
     nemesis_.heal();
   }
 

@@ -3,6 +3,7 @@
 
 #include <cstring>
 
+#include "grey/encryption.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/sized.h"
 #include "grey/testkit/sim_process.h"
@@ -25,6 +26,10 @@ SimHost::SimHost(SimProcess* process, std::string plugin, Settings options)
       config_(process, std::move(options)) {}
 
 Object* SimHost::query(const char* interface_id) noexcept {
+  if (std::strcmp(interface_id, DataKeys::kInterfaceId) == 0) {
+    Object* keys = interface_of(interface_id);
+    return keys ? keys->query(interface_id) : nullptr;
+  }
   return process_->secrets()->query(interface_id);
 }
 uint32_t SimHost::loop_count() noexcept {
