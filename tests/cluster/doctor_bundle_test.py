@@ -14,8 +14,8 @@ from certificates import ClientTls
 from doctor_fixture import PATIENCE_S, DoctorTest, results, run
 from harness import Settings, main, wait_until
 
-DOCUMENTS = ["diagnostics.json", "jobs.json", "keyspaces.json", "members.json", "quotas.json", "reserved-keys.json",
-             "stats.json", "status.json"]
+DOCUMENTS = ["diagnostics.json", "encryption.json", "jobs.json", "keyspaces.json", "members.json", "quotas.json",
+             "reserved-keys.json", "stats.json", "status.json"]
 OWN_FILES = ["README.txt", "findings.json", "findings.txt"]
 
 

@@ -38,6 +38,8 @@ CHANGES = {
     "cluster rename-reserved-keys": ("", None),
     "cluster rotate-gossip-key": (None, ""),
     "cluster verify": ("", None),
+    "encryption rotate": (None, ""),
+    "encryption rewrite": (None, ""),
     "access role set": ("new --read a", "admin"),
     "access role delete": ("unused", "missing"),
     "access token create": ("new --role app --secret-file new.token", "app --role app --secret-file other.token"),
@@ -70,6 +72,7 @@ OTHERS = {
     "backup fetch": "point.snap --from repository", "snapshot create": "other.snap", "snapshot restore": "full.snap",
     "snapshot inspect": "--input full.snap", "recover plan": "--lost node-9 --output lost.json",
     "plugin inspect": "raft", "plugin new": "api sample", "plugin test": "{engine} --volatile --only order",
+    "encryption decrypt": "none --output none.snap",
 }
 
 
@@ -182,7 +185,8 @@ class CommandTable(GreyctlTest):
             done = self.ctl(f"-o json {name} {OTHERS.get(name, '')}")
             self.assertNotEqual(done.returncode, code, done.stderr)
             self.assertIsInstance(json.loads(done.stdout), dict)
-        self.assertEqual({"wait", "no-wait"} <= row["flags"].keys(), row["starts_job"])
+        waits = row["starts_job"] or name == "encryption rewrite"  # which runs on each node, without a cluster job
+        self.assertEqual({"wait", "no-wait"} <= row["flags"].keys(), waits)
 
     def check_dry_run(self, name, row):
         accepted, refused = CHANGES[name]

@@ -3,12 +3,14 @@
 
 A new operation or field fails this test until a step exercises it."""
 import contextlib
+import pathlib
 import shutil
 
 from access_fixture import PATIENCE_S, WRONG_SECRET, AccessCluster, AccessTest, TokenClient
 from certificates import Authority, ClientTls
 from chain_fixture import POINT_ID
 from harness import Ports, Settings, main, make_directory, shard_tags, wait_until
+from master_key import enable_encryption
 from openapi_contract import ContractClient, open_contract
 from watch_http_client import WatchClient
 
@@ -19,7 +21,7 @@ SESSION_WINDOW = 64
 # They need faults, identities or amounts of data that this test does not produce.
 RARE_FIELDS = {"AuditEvent.suppressed", "KeyCount.next", "Keyspace.next", "Lease.owner_base64",
                "RecoveryGroup.last_entry_ms", "RecoveryGroup.missing_entries", "RecoveryGroup.split",
-               "RecoveryPlan.splits", "RenamedKeys.next"}
+               "RecoveryPlan.splits", "RenamedKeys.next", "NodeEncryption.obstacle"}
 
 
 def session(serial):
@@ -27,7 +29,7 @@ def session(serial):
 
 
 class TlsCluster(AccessCluster):
-    """Three nodes with mutual TLS, each in its own zone and known by a host name."""
+    """Three nodes with mutual TLS and encryption at rest, each in its own zone and known by a host name."""
 
     def __init__(self, ca):
         self.ca = ca
@@ -42,6 +44,7 @@ class TlsCluster(AccessCluster):
         sections["security"] = {"mtls": {"enabled": True}, "tls": {
             "enabled": True, "cert_file": own.certificate, "key_file": own.key, "ca_file": self.ca.file,
             "client_auth": "request"}}
+        enable_encryption(node, sections)
 
     def config_of(self, node):
         text = super().config_of(node).replace("network:\n", "network:\n  advertise_host: localhost\n", 1)
@@ -63,9 +66,9 @@ class Responses(AccessTest):
         second.start()
         third.start()
         self.cluster.wait_healthy(PATIENCE_S)
-        for step in (self.access_rules, self.denials, self.keys, self.listings, self.batches, self.transactions,
-                     self.leases, self.watches, self.jobs, self.administration, self.keyspaces, self.backups,
-                     self.busiest, self.reports):
+        for step in (self.encryption, self.access_rules, self.denials, self.keys, self.listings, self.batches,
+                     self.transactions, self.leases, self.watches, self.jobs, self.administration, self.keyspaces,
+                     self.backups, self.busiest, self.reports):
             step()
         third.kill()
         self.degraded()
@@ -102,6 +105,23 @@ class Responses(AccessTest):
         self.client.expect(503, "getReadiness")
         self.client.expect(503, "putKey", b"1", key="a", timeout="100ms")
         self.reports()
+
+    def encryption(self):
+        node = self.cluster.nodes[2]
+        self.cluster.put(shard_tags(2)[0], "saved")
+        self.cluster.wait_caught_up()
+        node.stop()
+        for name in ("rotateEncryptionKeys", "rewriteEncryptedFiles"):
+            self.client.expect(409, name)
+        pathlib.Path(node.data_dir, "service_kv/corrupt-1").touch()
+        node.start()
+        wait_until(lambda: "was rebuilt" in node.log(), PATIENCE_S, "the rebuild")
+        self.cluster.wait_healthy(PATIENCE_S)
+        for name in ("rotateEncryptionKeys", "rewriteEncryptedFiles"):
+            self.client.ok(name)
+        saved, = pathlib.Path(node.data_dir).glob("quarantine/*")
+        ContractClient(self.contract, node).ok("decryptQuarantinedReplica", {"file": saved.name, "offset": 0})
+        self.client.expect(404, "decryptQuarantinedReplica", {"file": saved.name})
 
     def access_rules(self):
         client = self.client
@@ -347,7 +367,7 @@ class Responses(AccessTest):
         client.expect(204, "closeChain", id="all")
         client.expect(410, "advanceChain", id=chains[0], after=points[0])
         client.ok("reportBackupRepository", {"name": "nightly", "repository": "/backups", "newest_ms": 1000,
-                                             "max_age_ms": 0, "continuous": False, "error": ""})
+                                             "max_age_ms": 0, "continuous": False, "error": "", "encrypted": True})
         wait_until(lambda: client.ok("listBackupRepositories")["backups"], PATIENCE_S, "the report")
         client.ok("getClusterStatus")
         for status in (200, 404):

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """All features at once, through what the simulator lacks: HTTP, etcd, real engines, restores and a strict write quorum.
 
+With RocksDB, two of the three nodes use encryption at rest.
 With --build-dir build/tsan or build/asan, a sanitizer report in any log fails the test.
 GREY_RELEASED_GREYD names a greyd of release bde5898d that creates the data directories.
 """
@@ -13,6 +14,7 @@ import time
 from etcd_load import EtcdLoad, EtcdPorts
 from mixed_load import PATIENCE_S, TAGS, MixedLoad, mixed_cluster, set_loops
 from harness import ClusterTest, Settings, main, wait_until
+from master_key import enable_encryption
 
 LEASE_TTL_S = 6
 OLD_KEYS = [f"old/{number:02}" for number in range(50)]
@@ -92,7 +94,13 @@ class Combined(ClusterTest):
 
     def exercise(self, engine):
         etcd_ports = EtcdPorts()
-        self.cluster = cluster = mixed_cluster(engine, etcd_ports.configure)
+
+        def configure(node, sections):
+            etcd_ports.configure(node, sections)
+            if engine == "rocksdb" and node.id != "node-2":
+                enable_encryption(node, sections)
+
+        self.cluster = cluster = mixed_cluster(engine, configure)
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
         self.create_with_one_loop()
         set_loops(cluster, 8)
@@ -115,6 +123,7 @@ class Combined(ClusterTest):
                 self.greyctl("cluster", "verify")
         wait_until(lambda: not cluster.administer("GET", "/v1/kv?prefix=receipt/")["items"], PATIENCE_S, "expiry", 0.2)
         self.assertEqual([item["key"] for item in cluster.administer("GET", "/v1/kv?prefix=old/")["items"]], OLD_KEYS)
+        self.assertEqual(len(list(pathlib.Path(cluster.directory).glob("*/keyring"))), 2 if engine == "rocksdb" else 0)
         for node in cluster.nodes:
             status = node.stop(PATIENCE_S)
             self.assertEqual([line for line in node.log().splitlines() if "Sanitizer" in line], [])

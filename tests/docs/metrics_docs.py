@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Generates docs/metrics.md by scraping a temporary cluster that has TLS, Redis and etcd ports."""
+"""Generates docs/metrics.md by scraping a temporary cluster that has TLS, encryption at rest, Redis and etcd ports."""
 import contextlib
 import re
 import sys
@@ -12,12 +12,14 @@ from generated_page import ROOT
 sys.path.insert(0, str(ROOT / "tests/cluster"))
 from certificates import Authority  # noqa: E402
 from harness import Client, Node, Ports, Settings, wait_until  # noqa: E402
+from master_key import master_key_file  # noqa: E402
 from tls_test import TlsCluster  # noqa: E402
 
 HEAD = """# Metrics reference
 
 Generated from a running node by `tests/docs/metrics_docs.py`; do not edit. [Observability](observability.md) explains
 what to alert on. `grey_resp_*` requires the Redis port and `grey_tls_*` requires TLS. Some series appear on first use.
+`grey_encryption_*` requires [encryption at rest](encryption.md).
 
 | Metric | Type | Labels | Description |
 |---|---|---|---|
@@ -67,8 +69,10 @@ def generate(build: Path) -> str:
             contextlib.closing(TlsCluster(Authority(f"{directory}/ca"))) as cluster:
         node, etcd_port = cluster.nodes[0], Ports.take()
         with open(node.config_file, "a", encoding="utf-8") as config:
+            config.write("\n  encryption: {key_provider: file}\n")  # the file ends in the security section
             config.write(f"\nplugins:\n  api: [http, resp, etcd]\n  options:\n    resp:\n"
                          f"      address: 127.0.0.1:{Ports.take()}\n    etcd:\n      address: 127.0.0.1:{etcd_port}\n")
+            config.write(f"    file:\n      path: {master_key_file(cluster)}\n")
         cluster.start().wait_healthy(60)
         rows = scrape_all(node, etcd_port)
     return HEAD + "".join(rows[name] for name in sorted(rows))

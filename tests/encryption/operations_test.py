@@ -1,0 +1,176 @@
+#!/usr/bin/env python3
+"""Enabling, rotation, repair and recovery on running clusters, and the administrative routes."""
+import json
+import shutil
+from pathlib import Path
+
+from encrypted_cluster import EncryptionTest, new_key
+from harness import PATIENCE_S, main, wait_until
+from markers import Markers
+
+
+class Operations(EncryptionTest):
+    def assert_no_markers(self, markers):
+        for node in self.cluster.nodes:
+            self.assertEqual(markers.find(node, [self.cluster.key]), {}, node.id)
+            self.assertNotIn(self.cluster.key, node.log())
+
+    def test_enabling_by_rolling_restart(self):
+        cluster, markers = self.start(3, encrypted=False), Markers()
+        markers.write(cluster)
+        self.assertEqual(cluster.status()["state"], "off")
+        self.assertEqual(cluster.findings(), {})
+        for command in ("rotate", "rewrite"):
+            cluster.greyctl("encryption", command, succeeds=False)
+        with cluster.writing(markers.text["http value"]):
+            for node in cluster.nodes:
+                cluster.use_key_file(node)
+                cluster.restart(node)
+                self.assertEqual(cluster.status()["state"], "partial")
+                self.assertEqual(cluster.reported("state").count("off"), 2 - node.index)
+                self.assertGreater(cluster.reported("plaintext_bytes")[node.index], 0)
+                self.assertTrue(markers.find(node))
+                self.assertEqual("encryption.node_off" in cluster.findings(), node.index < 2)
+            self.assertIn("encryption.plaintext", cluster.findings())
+            self.rewrite()
+        self.assert_no_markers(markers)
+        self.assertEqual(json.loads(cluster.greyctl("encryption", "status", "-o", "json"))["state"], "encrypted")
+        for node in cluster.nodes:
+            node.kill()
+        cluster.start().wait_healthy()
+        markers.check_readable(cluster)
+        self.assert_intact()
+
+    def test_rotation(self):
+        cluster = self.start(3)
+        _, wiped, down = cluster.nodes
+        cluster.set_provider(down, command={"command": [shutil.which("cat"), str(cluster.key_file)]})
+        cluster.restart(down)
+        self.assertEqual(cluster.reported("provider"), ["file", "file", "command"])
+        masters, data_keys = set(cluster.reported("master_key")), set(cluster.reported("data_key"))
+        self.assertEqual((len(masters), len(data_keys)), (1, 3))
+        with cluster.writing():
+            cluster.add_key()
+            cluster.greyctl("encryption", "rotate", "--dry-run")
+            self.assertEqual(set(cluster.reported("data_key")), data_keys)
+            cluster.greyctl("encryption", "rotate")
+            masters.update(cluster.reported("master_key"))
+            data_keys.update(cluster.reported("data_key"))
+            self.assertEqual((len(masters), len(data_keys)), (2, 6))
+            self.assertTrue(all(cluster.reported("old_key_bytes")))
+
+            self.assertEqual(down.stop(), 0)
+            cluster.add_key()
+            self.assertIn(down.id, cluster.greyctl("encryption", "rotate", succeeds=False))
+            self.assertEqual(cluster.reported("state")[down.index], "unknown")
+            cluster.restart(down)
+            current, = set(cluster.reported("master_key"))
+            self.assertNotIn(current, masters)
+
+        cluster.set_keys(cluster.key)
+        for node in cluster.nodes:
+            node.kill()
+        shutil.rmtree(wiped.data_dir)
+        cluster.start().wait_healthy()
+        self.rewrite()
+        self.assertEqual(cluster.reported("master_key"), [current] * 3)
+        self.assert_intact()
+
+    def test_a_running_node_survives_a_lost_key(self):
+        cluster = self.start(1)
+        before = cluster.reported("data_key")
+        cluster.key_file.unlink()
+        self.assertIn(str(cluster.key_file), cluster.greyctl("encryption", "rotate", succeeds=False))
+        self.assertEqual(cluster.reported("data_key"), before)
+        cluster.write()
+        cluster.set_keys(new_key())
+        cluster.greyctl("encryption", "rotate")
+        cluster.restart(*cluster.nodes)
+        self.assert_intact()
+
+    def test_repair_and_quorum_recovery(self):
+        cluster, markers = self.start(3), Markers()
+        node, *others = cluster.nodes
+        markers.write(cluster)
+        for files in ("rocksdb/*.sst", "raft/lane-*/segment-*"):
+            cluster.write(markers.text["http value"], 40)
+            self.assert_intact()
+            self.assertEqual(node.stop(), 0)
+            node.greyctl(None, "fsck")
+            for path in Path(node.data_dir).glob(files):
+                data = bytearray(path.read_bytes())
+                used = len(data.rstrip(b"\0"))
+                for offset in range(used // 4, used // 2, 64):
+                    data[offset] ^= 1
+                path.write_bytes(data)
+            self.assertEqual(node.greyctl(None, "fsck", succeeds=False).returncode, 1)
+            node.greyctl(None, "repair")
+            cluster.restart(node)
+        self.assert_intact()
+
+        for other in others:
+            other.kill()
+        cluster.greyctl("recover", "plan", "--lost", "node-2,node-3", "--output", "plan")
+        digest = json.loads(Path(cluster.directory, "plan").read_text())["digest"]
+        cluster.greyctl("recover", "apply", "plan", "--confirm", digest)
+        cluster.write()
+        self.assert_intact()
+        markers.check_readable(cluster)
+        self.assert_no_markers(markers)
+
+    def test_the_copy_of_a_corrupt_replica_is_encrypted(self):
+        cluster, markers = self.start(3), Markers()
+        node = cluster.nodes[0]
+        markers.write(cluster)
+        cluster.greyctl("cluster", "verify")
+        self.assertEqual(node.stop(), 0)
+        Path(node.data_dir, "service_kv/corrupt-1").touch()
+        cluster.restart(node)
+        wait_until(lambda: "was rebuilt" in node.log(), PATIENCE_S, "the rebuild")
+        self.assert_no_markers(markers)
+        saved, = Path(node.data_dir).glob("quarantine/*")
+        self.assertIn(saved.name, cluster.greyctl("kv", "import", str(saved), "--into", "saved/", succeeds=False))
+        cluster.greyctl("encryption", "decrypt", saved.name, "--output", "decrypted")
+        cluster.greyctl("kv", "import", "decrypted", "--into", "saved/")
+        self.assertIn(markers.text["txn value"], cluster.greyctl("kv", "export", "saved/"))
+
+    def test_doctor_warns_about_plaintext_links_and_backups(self):
+        cluster = self.start(3)
+        self.assertEqual(cluster.findings(), {"encryption.peer_links": "warning"})
+        cluster.greyctl("backup", "run", "--to", "./secret", "--encryption-key-file", str(cluster.key_file))
+        self.assertNotIn("encryption.backups", cluster.findings())
+        cluster.greyctl("backup", "run", "--to", "./plain")
+        wait_until(lambda: cluster.findings().get("encryption.backups") == "warning", PATIENCE_S, "a warning", 0.2)
+        cluster.greyctl("snapshot", "create", "--output", "backup")
+        wait_until(lambda: cluster.findings().get("encryption.snapshot") == "warning", PATIENCE_S, "a warning", 0.2)
+
+    def test_permissions_and_audit(self):
+        cluster = self.start(1)
+        node, = cluster.nodes
+        user = cluster.create_identity("user", read=[""], write=[""])
+        viewer = cluster.create_identity("viewer", cluster="read")
+        operator = cluster.create_identity("operator", cluster="write")
+        cluster.enable()
+        before = cluster.reported("data_key")
+
+        def statuses(secret):
+            return [node.served(secret, "GET", "/v1/encryption").status,
+                    *(node.served(secret, "POST", f"/v1/encryption/{action}", {}).status
+                      for action in ("rotate", "rewrite"))]
+
+        self.assertEqual(statuses(None), [401, 401, 401])
+        self.assertEqual(statuses(user), [403, 403, 403])
+        self.assertEqual(statuses(viewer), [200, 403, 403])
+        self.assertEqual(statuses(operator), [200, 403, 403])
+        self.assertEqual(cluster.reported("data_key"), before)
+        self.assertEqual(statuses(cluster.admin), [200, 200, 200])
+        self.assertNotEqual(cluster.reported("data_key"), before)
+        for kind, identity in (("action", "root"), ("denial", "viewer")):
+            def operations():
+                return {event["operation"] for event in cluster.audit(kind) if identity in event["identity"]}
+
+            wait_until(lambda: operations() >= {"encryption/rotate", "encryption/rewrite"}, PATIENCE_S, operations, 0.1)
+
+
+if __name__ == "__main__":
+    main()
