@@ -23,6 +23,7 @@
 #include "rocks_keys.h"
 #include "rocks_lookup.h"
 #include "rocks_quarantine.h"
+#include "rocks_slowdown.h"
 #include "rocks_table.h"
 #include "rocks_tombstones.h"
 
@@ -175,6 +176,7 @@ class RocksEngine {
   static constexpr uint64_t kNoNotice = UINT64_MAX;
   std::atomic<uint64_t> unused_since_{0};  // a sequence number; see take_unused_notice()
   KeyLookup lookup_;
+  SlowdownGate slowdown_;
   TombstoneTracker tombstones_;
   Quarantine quarantine_{this};
   std::unique_ptr<rocksdb::DB> db_;

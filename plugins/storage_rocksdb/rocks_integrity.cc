@@ -30,7 +30,7 @@ rocksdb::Status RocksEngine::open_database(const std::string& path,
 rocksdb::Status RocksEngine::apply(rocksdb::WriteBatch* ops, bool may_wait) {
   const bool has_tombstone = ops->HasDeleteRange();
   if (has_tombstone) ++tombstones_begun_;
-  rocksdb::Status status = db_->Write(write_options(may_wait), ops);
+  rocksdb::Status status = slowdown_.write(db_.get(), write_options(may_wait), ops);
   if (has_tombstone) ++tombstones_written_;
   return status;
 }
