@@ -41,6 +41,20 @@ TEST(RewriteProgressTest, FailsAtOnceIfWaitingCannotHelp) {
   EXPECT_THROW(RewriteProgress().update(with_nodes(R"({"state":"off"})"), {}), Failure);
 }
 
+TEST(RewriteProgressTest, WaitsALimitedTimeForTheRewriteToEnd) {
+  const auto encrypted = [](const std::string& rewriting) {
+    auto status = with_nodes(R"({"id":"a", "state":"encrypted", "rewriting":)" + rewriting + "}");
+    status.as_object()["state"] = "encrypted";
+    return status;
+  };
+  EXPECT_TRUE(is_rewrite_finished(encrypted("false")));
+  EXPECT_FALSE(is_rewrite_finished(encrypted("true")));
+  RewriteProgress progress;
+  progress.update(partial(9, R"("rewriting":false)"), kLongestStall / 2);
+  EXPECT_EQ(progress.update(encrypted("true"), kLongestStall / 2).left_bytes, 0U);
+  EXPECT_THROW(progress.update(encrypted("true"), kLongestStall / 2), Failure);
+}
+
 TEST(RotationTextTest, ReleasesTheOldKeyOnlyIfNoMemberUsesIt) {
   const auto with = [](const std::string& other) {
     return describe_rotation(
@@ -48,6 +62,9 @@ TEST(RotationTextTest, ReleasesTheOldKeyOnlyIfNoMemberUsesIt) {
   };
   EXPECT_THAT(with(R"({"master_key":"new"})"), testing::HasSubstr("may now be removed"));
   EXPECT_THAT(with(R"({"master_key":"old"})"), testing::HasSubstr("Keep the old"));
+  const std::string changed = R"({"master_key":"other", "master_key_changed":true,)";
+  EXPECT_THAT(with(changed + R"("previous_master_key":"new"})"), testing::HasSubstr("Keep the"));
+  EXPECT_THAT(with(changed + R"("previous_master_key":"old"})"), testing::HasSubstr("may now be"));
   EXPECT_THAT(with(R"({"error":"down"})"), testing::HasSubstr("Keep the old"));
 }
 

@@ -47,7 +47,7 @@ boost::json::value follow_rewrite(Context& context, boost::json::value status,
   auto polled = steady_clock::now();
   auto started = polled;
   auto next_log = polled;
-  for (auto pause = kShortestPoll; field(status, "state") != "encrypted";
+  for (auto pause = kShortestPoll; !is_rewrite_finished(status);
        pause = std::min(pause + kShortestPoll, kLongestPoll)) {
     const auto now = steady_clock::now();
     const RewriteStep step = progress.update(
@@ -108,7 +108,7 @@ Command rewrite_command() {
           "The members rewrite their files in the background, and keep serving. The command\n"
           "waits until nothing is left, and resumes the rewrite on a node that restarts.\n"
           "It exits 1 if a member has encryption off or is unreachable at the start, if one\n"
-          "is blocked or unreachable for 2m, or if older quarantined files remain.",
+          "is blocked or unreachable for 2m, or if quarantined files remain.",
       .flags = {{.name = "no-wait", .value = "", .help = "start the rewrite and return"},
                 {.name = "wait", .value = "TIME", .help = "exit 1 after TIME (default: no limit)"}},
       .examples = {{"greyctl encryption rewrite", "after enabling encryption or rotating keys"}},

@@ -1,5 +1,6 @@
 #include "encryption/rewrite_progress.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "failure.h"
@@ -12,6 +13,12 @@ uint64_t bytes_to_rewrite(const boost::json::value& node) {
   return count_field(node, "plaintext_bytes") + count_field(node, "old_key_bytes");
 }
 
+bool is_rewrite_finished(const boost::json::value& status) {
+  const auto rewrites = [](const boost::json::value& node) { return is_true(node, "rewriting"); };
+  return field(status, "state") == "encrypted" &&
+         std::ranges::none_of(array_field(status, "nodes"), rewrites);
+}
+
 RewriteStep RewriteProgress::update(const boost::json::value& status,
                                     std::chrono::milliseconds elapsed) {
   RewriteStep step;
@@ -19,13 +26,14 @@ RewriteStep RewriteProgress::update(const boost::json::value& status,
   for (const boost::json::value& node : array_field(status, "nodes")) {
     const std::string id = field(node, "id");
     const std::string state = field(node, "state");
-    if (state == "encrypted") continue;
+    if (state == "encrypted" && !is_true(node, "rewriting")) continue;
     if (state == "off") {
       throw Failure(kFailed, "encryption is off on " + id +
                                  "; set security.encryption.key_provider and restart the node");
     }
     std::string reason = field(node, "error") + field(node, "obstacle");
     NodeProgress& progress = nodes_[id];
+    if (state == "encrypted" && progress.left_bytes != 0) progress = {};
     if (state == "partial") {
       const uint64_t left = bytes_to_rewrite(node);
       if (left == 0) {
@@ -39,6 +47,7 @@ RewriteStep RewriteProgress::update(const boost::json::value& status,
     step.left_bytes += progress.left_bytes;
     if (!reason.empty()) step.waiting_for = field(node, "id") + ": " + reason;
     if (reason.empty() && !is_true(node, "rewriting")) reason = "the rewrite has stopped";
+    if (state == "encrypted") reason = "all its data is encrypted, but the rewrite has not ended";
     if (!reason.empty()) progress.stalled += elapsed;
     if (progress.stalled >= kLongestStall) {
       throw Failure(kFailed,

@@ -57,7 +57,11 @@ std::string describe_rotation(const boost::json::value& result) {
     text += '\n';
   }
   if (has_failure) return text + "\nKeep the old master key until this succeeds on all members.\n";
-  if (changed != nodes.size() && master_keys.size() > 1) {
+  // A provider that lags can give one member the key that another has just replaced.
+  const bool uses_old_key = std::ranges::any_of(nodes, [&](const boost::json::value& node) {
+    return master_keys.contains(field(node, "previous_master_key"));
+  });
+  if ((changed != nodes.size() || uses_old_key) && master_keys.size() > 1) {
     text +=
         "\nThe members use different master keys. Keep the old one until each provider\n"
         "returns the new one first, and this command has run again.\n";

@@ -50,7 +50,7 @@ Command status_command() {
           .summary = "Show how much of each node's data is encrypted at rest",
           .details =
               "A node is encrypted if all its data is under its active data key, and partial if\n"
-              "some is plaintext, under an old key or in an older quarantine. Otherwise it is\n"
+              "some is plaintext, under an old key or in the quarantine. Otherwise it is\n"
               "off, or unknown if it does not respond. Master keys are shown as fingerprints.\n"
               "The command needs no quorum, and exits 0 in any state.",
           .flags = {},

@@ -73,6 +73,20 @@ class DataDirectory(EncryptionTest):
         self.assertRegex((self.data / "FORMAT").read_text(), r"^grey-data 10\d\d\n")
         self.assert_starts()
 
+    def test_interrupted_enabling_is_not_corruption(self):
+        node = self.start_node(encrypted=False)
+        node.stop()
+        self.cluster.use_key_file(node)
+        obstacle = self.data / "keyring.copy.tmp"
+        obstacle.mkdir()
+        self.greyd(1, "cannot enable encryption")
+        obstacle.rmdir()
+        self.greyd(0, '"none","file":"keyring.copy"', "--offline", "fsck")
+        self.assert_starts()
+        node.stop()
+        (self.data / "keyring.copy").unlink()
+        self.greyd(1, '"mendable","file":"keyring.copy"', "--offline", "fsck")
+
     def test_no_new_ring_after_the_loss_of_format_and_both_copies(self):
         self.start_node().stop()
         for name in (*RINGS, "FORMAT"):

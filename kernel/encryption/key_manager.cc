@@ -185,7 +185,7 @@ grey::KeyState KeyManager::current_state() {
   std::unique_lock lock(state_mutex_);
   grey::KeyState state = state_;
   lock.unlock();
-  state.quarantine_bytes = quarantine_bytes_before(parts_.data_dir, state.active_since_unix_ms);
+  state.quarantine_bytes = quarantine_bytes(parts_.data_dir);
   return state;
 }
 

@@ -290,7 +290,7 @@ TEST_F(KeyManagerTest, ADryRunAConcurrentCallAndAFailedFetchChangeNothing) {
   EXPECT_TRUE(files() == before);
 }
 
-TEST_F(KeyManagerTest, CountsQuarantinedFilesThatPredateTheActiveKey) {
+TEST_F(KeyManagerTest, CountsQuarantinedFilesOfAnyAge) {
   expect_healthy_start("a");
   EXPECT_EQ(state().quarantine_bytes, 0U);
   const auto add = [this](const std::string& name, size_t size, int age_hours) {
@@ -304,7 +304,7 @@ TEST_F(KeyManagerTest, CountsQuarantinedFilesThatPredateTheActiveKey) {
   add("29990101-000000/new", 400, -1);
   add("shard-1-1.backup", 5000, 1);
   add("shard-1-2.encrypted.backup", 60000, -1);
-  EXPECT_EQ(state().quarantine_bytes, 5032U);
+  EXPECT_EQ(state().quarantine_bytes, 65432U);
 }
 
 }  // namespace

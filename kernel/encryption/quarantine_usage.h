@@ -6,9 +6,9 @@
 
 namespace greyd {
 
-// The size of the quarantined files that were set aside, or last written, before `unix_ms`. It is
-// not 0 if the quarantine cannot be read. Blocking.
-uint64_t quarantine_bytes_before(const std::string& data_dir, uint64_t unix_ms);
+// The size of all quarantined files: a repair can copy plaintext there at any time. It is not 0 if
+// the quarantine cannot be read. Blocking.
+uint64_t quarantine_bytes(const std::string& data_dir);
 
 }  // namespace greyd
 

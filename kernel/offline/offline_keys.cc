@@ -38,11 +38,15 @@ void examine_key_ring(const OfflineJob& job, Examination* examination) {
   if (!job.encryption.keys()) return;
   const RingCopy& copy = job.encryption.keys()->other_copy();
   if (copy.problem.empty()) return;
-  // An interrupted rotation leaves an intact, older copy.
-  examination->found(copy.intact() ? grey::Damage::none : grey::Damage::mendable, copy.name,
-                     "this copy of the key ring " + copy.problem,
-                     std::string(copy.intact() ? "the next start" : "repair") +
-                         " restores it from the other copy");
+  // An interrupted rotation leaves an intact, older copy. Interrupted enabling leaves no copy, and
+  // no mark in FORMAT.
+  const SmallFile format =
+      read_small_file(job.config.node.data_dir + "/" + kFormatName, kMaxFormatBytes);
+  const bool interrupted = copy.intact() || (!copy.exists && !is_encrypted_format(format.content));
+  examination->found(
+      interrupted ? grey::Damage::none : grey::Damage::mendable, copy.name,
+      "this copy of the key ring " + copy.problem,
+      std::string(interrupted ? "the next start" : "repair") + " restores it from the other copy");
 }
 
 }  // namespace greyd

@@ -74,9 +74,8 @@ class Crashes(EncryptionTest):
             operation(step)
             self.assertEqual(node.kill(), -signal.SIGKILL)
             self.arm(0)
-            lacks_copy = Path(node.data_dir, "keyring").exists() and not Path(node.data_dir, "keyring.copy").exists()
             if not Settings.sample:
-                node.greyctl(None, "fsck", succeeds=not lacks_copy)
+                node.greyctl(None, "fsck")
             cluster.restart(node)
             check()
             self.assert_intact()

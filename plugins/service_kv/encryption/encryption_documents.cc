@@ -83,8 +83,8 @@ json::object node_entry(const NodeEncryptionState& state) {
   if (!is_rewritten && !state.obstacle.empty()) out["obstacle"] = to_utf8(state.obstacle);
   if (is_rewritten && state.keys.quarantine_bytes != 0) {
     out["obstacle"] =
-        "the quarantine directory has files from before the active key, which are never "
-        "rewritten; delete them when you no longer need them";
+        "the quarantine directory has files that may be plaintext or under an old key, and are "
+        "never rewritten; delete them when you no longer need them";
   }
   return out;
 }
