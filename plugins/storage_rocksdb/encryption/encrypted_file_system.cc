@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "grey/glue/bytes.h"
+#include "grey/glue/wire.h"
 #include "rocks_page_cache.h"
 
 namespace grey::rocks {
@@ -57,17 +59,37 @@ class DecryptingReader final : public rocksdb::FSRandomAccessFile {
   const FileCipher cipher_;
 };
 
+// RocksDB reads a MANIFEST in such blocks, and each starts with a record header.
+constexpr size_t kManifestBlockBytes = 32 << 10;
+
+// A power loss can leave zeros in place of an unsynced append. RocksDB skips zeros, but would take
+// their decryption for corruption. The stored bytes are zero from `zeros_at` on. Only whole records
+// are cleared, because valid ciphertext may also end in a zero.
+void clear_unwritten_records(char* block, size_t size, size_t zeros_at) {
+  constexpr size_t kRecordHeaderBytes = 7;  // checksum (4), length (2), type (1)
+  for (size_t at = 0; at + kRecordHeaderBytes <= size;) {
+    if (at >= zeros_at) return std::fill(block + at, block + size, '\0');
+    const std::string_view length(block + at + sizeof(uint32_t), sizeof(uint16_t));
+    at += kRecordHeaderBytes + WireReader(view_of(length)).number<uint16_t>();
+  }
+}
+
 class DecryptingStream final : public rocksdb::FSSequentialFile {
  public:
   // `file` is positioned after its header.
-  DecryptingStream(std::unique_ptr<FSSequentialFile> file, const FileCipher& cipher)
-      : file_(std::move(file)), cipher_(cipher) {}
+  DecryptingStream(std::unique_ptr<FSSequentialFile> file, const FileCipher& cipher, bool manifest)
+      : file_(std::move(file)), cipher_(cipher), is_manifest_(manifest) {}
 
   IOStatus Read(size_t size, const IOOptions& options, rocksdb::Slice* result, char* scratch,
                 IODebugContext* debug) override {
     rocksdb::Slice stored;
     IOStatus status = file_->Read(size, options, &stored, scratch, debug);
+    const size_t zeros_at =
+        std::string_view(stored.data(), stored.size()).find_last_not_of('\0') + 1;
     cipher_.apply(offset_, stored, scratch);
+    if (is_manifest_ && size == kManifestBlockBytes && offset_ % kManifestBlockBytes == 0) {
+      clear_unwritten_records(scratch, stored.size(), zeros_at);
+    }
     offset_ += stored.size();
     *result = {scratch, stored.size()};
     return status;
@@ -81,6 +103,7 @@ class DecryptingStream final : public rocksdb::FSSequentialFile {
  private:
   const std::unique_ptr<FSSequentialFile> file_;
   const FileCipher cipher_;
+  const bool is_manifest_;
   uint64_t offset_ = 0;
 };
 
@@ -155,7 +178,8 @@ IOStatus EncryptedFileSystem::NewSequentialFile(const std::string& path, const F
   }
   FileCipher cipher(contexts_);
   status = load_key(path, header, &cipher);
-  if (status.ok()) *file = std::make_unique<DecryptingStream>(std::move(stored), cipher);
+  if (!status.ok()) return status;
+  *file = std::make_unique<DecryptingStream>(std::move(stored), cipher, is_manifest(path));
   return status;
 }
 

@@ -367,6 +367,38 @@ TEST_F(EncryptedEngine, StartsAfterACrashHasTornHeaders) {
   expect_finished();
 }
 
+TEST_F(EncryptedEngine, StartsAfterAPowerLossLeftZerosAtTheEndOfTheManifest) {
+  open(nullptr);  // the first round shows that a plaintext MANIFEST tolerates them
+  for (const size_t zeros : {70'000u, 70'000u, 3u, 7u, 500u}) {
+    SCOPED_TRACE(index_);
+    add_table(10);
+    close();
+    for (const auto& [path, bytes] : stored()) {
+      if (is_manifest(path)) std::filesystem::resize_file(path, bytes.size() + zeros);
+    }
+    ASSERT_NO_FATAL_FAILURE(reopen_and_verify());
+  }
+}
+
+TEST_F(EncryptedEngine, AManifestRecordWhoseCiphertextEndsInZeroIsKept) {
+  use(&keys_);
+  const DatabaseFiles files(&host_, directory_);
+  rocksdb::Env* env = files.options().env;
+  const std::string path = directory_ + "/MANIFEST-000001";
+  const std::string record("CRC!\1\0\1x", 8);
+  do {  // each attempt has a new salt
+    std::filesystem::remove(path);
+    ASSERT_TRUE(rocksdb::WriteStringToFile(env, record, path).ok());
+  } while (stored().at(path).back() != '\0');
+  std::filesystem::resize_file(path, kFileHeaderBytes + record.size() + 20);
+  std::unique_ptr<rocksdb::SequentialFile> file;
+  ASSERT_TRUE(env->NewSequentialFile(path, &file, {}).ok());
+  std::string buffer(32 << 10, '?');
+  rocksdb::Slice block;
+  ASSERT_TRUE(file->Read(buffer.size(), &block, buffer.data()).ok());
+  EXPECT_EQ(block.ToString(), record + std::string(20, '\0'));
+}
+
 TEST_F(EncryptedEngine, AMissingKeyChangesNothing) {
   open(&keys_);
   populate();
