@@ -24,6 +24,7 @@
 #include "daemon/runtime_sizing.h"
 #include "daemon/service_access.h"
 #include "daemon/shown_settings.h"
+#include "encryption/key_monitor.h"
 #include "encryption/node_encryption.h"
 #include "host/log_text.h"
 #include "host/own_addresses.h"
@@ -70,8 +71,9 @@ int refuse(const std::vector<ConfigError>& errors) {
 }
 
 void print_composition(const std::string& file, const Config& config,
-                       const std::vector<PluginFile>& plugins) {
-  std::printf("%s: ok\nnode %s, data in %s\n", file.c_str(), config.node.id.c_str(),
+                       const std::vector<PluginFile>& plugins, bool is_key_unverified) {
+  std::printf("%s: ok%s\nnode %s, data in %s\n", file.c_str(),
+              is_key_unverified ? ", but the master key is unverified" : "", config.node.id.c_str(),
               config.node.data_dir.c_str());
   for (const PluginFile& plugin : plugins) std::printf("  %s\n", describe(plugin).c_str());
 }
@@ -112,11 +114,33 @@ std::vector<ConfigError> check_keys(const Config& config, const std::vector<Plug
   LogSink log_sink(options);
   const KeyError error = NodeEncryption(config, plugins, log_sink).fetch_and_check();
   if (!error) return {};
-  if (error.cause == KeyError::Cause::transient) {
+  if (error.cause == KeyError::Cause::transient && !error.is_malformed) {
     warnings->push_back("the master key was not verified: " + error.message);
     return {};
   }
   return {config.source.error_at("security.encryption.key_provider", error.message)};
+}
+
+int run_daemon(DaemonParts parts, KeyManager* keys) {
+  constexpr uint64_t kLogFlushMs = 1000;
+  if (!keys) return Daemon(parts).run();
+  NamedLog log(parts.log_sink, "greyd");
+  KeyMonitor monitor(keys, &log);
+  parts.keys = &monitor;
+  auto daemon = std::make_unique<Daemon>(parts);
+  monitor.start(daemon->notices());
+  int status = daemon->run();
+  const bool is_provider_idle = monitor.stop();
+  daemon.reset();
+  if (const std::string problem = keys->missing_key_problem(); status != 0 && !problem.empty()) {
+    parts.log_sink.write(grey::LogLevel::error, "greyd", problem);
+    status = kExitData;
+  }
+  if (is_provider_idle) return status;
+  // All data files are closed, and a check only reads.
+  parts.log_sink.write(grey::LogLevel::warning, "greyd", "not waiting for the key provider");
+  parts.log_sink.flush(kLogFlushMs);
+  ::_exit(status);
 }
 
 int run_node(const Config& config, const Registry& registry, const Composition& composition,
@@ -159,13 +183,9 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
   KeyManager* const keys = encryption.keys();
   if (const KeyError problem = keys ? keys->start() : KeyError{}) return fail_for_key(problem);
   configure_allocator(config.runtime.memory_bytes);
-  Daemon daemon({config, composition.plugins, version, log_sink, *data_dir, *identity, descriptors,
-                 check_plugins, give_back_memory, on_ready, config_file, keys});
-  const int status = daemon.run();
-  const std::string missing_key = keys && status != 0 ? keys->missing_key_problem() : "";
-  if (missing_key.empty()) return status;
-  log_sink.write(grey::LogLevel::error, "greyd", missing_key);
-  return kExitData;
+  return run_daemon({config, composition.plugins, version, log_sink, *data_dir, *identity,
+                     descriptors, check_plugins, give_back_memory, on_ready, config_file},
+                    keys);
 }
 
 int check_and_run(const CommandLine& command, const ConfigResult& loaded,
@@ -191,9 +211,11 @@ int check_and_run(const CommandLine& command, const ConfigResult& loaded,
   const CredentialCheck credentials = check_credentials(config, SystemClock().wall_ms());
   if (!credentials.errors.empty()) return refuse(credentials.errors);
   if (command.action == CommandLine::Action::check) {
+    const size_t other_warnings = composition.warnings.size();
     const auto key_errors = check_keys(config, composition.plugins, &composition.warnings);
     if (!key_errors.empty()) return refuse(key_errors);
-    print_composition(command.config_file, config, composition.plugins);
+    print_composition(command.config_file, config, composition.plugins,
+                      composition.warnings.size() > other_warnings);
     const std::vector<std::string> access = service_access_warnings(config, composition.plugins);
     for (const auto* warnings :
          {&std::as_const(composition.warnings), &credentials.warnings, &access}) {

@@ -1,5 +1,6 @@
 // Finds what still exposes the data of a cluster that uses encryption at rest.
 #include <algorithm>
+#include <map>
 
 #include "doctor/checks.h"
 #include "doctor/node_reports.h"
@@ -66,6 +67,48 @@ void add_unencrypted_files(const boost::json::array& nodes, CheckResult* result)
     add_if_on_any_node(each, result);
 }
 
+void add_key_problems(const boost::json::array& nodes, CheckResult* result) {
+  std::map<std::string, std::vector<std::string>> nodes_by_problem;
+  for (const boost::json::value& node : nodes)
+    nodes_by_problem[field(node, "key_problem")].push_back(field(node, "id"));
+  nodes_by_problem.erase("");
+  for (const auto& [problem, ids] : nodes_by_problem) {
+    result->findings.push_back(
+        {.id = "encryption.keys_unavailable",
+         .severity = Severity::critical,
+         .cause = joined(ids) + ": " + problem + ".",
+         .remedy = "Keep the nodes running. A rotation saves the data keys from their memory.",
+         .command = "greyctl encryption rotate"});
+    result->findings.back().nodes = ids;
+  }
+}
+
+void add_unfinished_rotation(const boost::json::array& nodes, CheckResult* result) {
+  Finding pending{.id = "encryption.rotation_pending",
+                  .severity = Severity::advice,
+                  .cause = "The provider's first key is not yet the master key",
+                  .remedy = "Rotate, and keep both keys until that succeeds.",
+                  .command = "greyctl encryption rotate"};
+  std::map<std::string, std::vector<std::string>> nodes_by_key;
+  for (const boost::json::value& node : nodes) {
+    if (!field(node, "pending_master_key").empty()) pending.nodes.push_back(field(node, "id"));
+    nodes_by_key[field(node, "master_key")].push_back(field(node, "id"));
+  }
+  add_if_on_any_node(std::move(pending), result);
+  nodes_by_key.erase("");
+  if (nodes_by_key.size() < 2) return;
+  std::string keys;
+  for (const auto& [key, ids] : nodes_by_key)
+    keys += (keys.empty() ? "" : "; ") + key + " on " + joined(ids);
+  result->findings.push_back(
+      {.id = "encryption.master_keys_differ",
+       .severity = Severity::advice,
+       .cause = "The members use different master keys: " + keys + ".",
+       .remedy = "Unless this is intended, give all providers the same first key and rotate. Keep "
+                 "all keys until that succeeds.",
+       .command = "greyctl encryption rotate --dry-run"});
+}
+
 void add_plaintext_links(const Documents& documents, CheckResult* result) {
   Finding finding{.id = "encryption.peer_links",
                   .cause = "Peer links carry keys and values in plaintext, because TLS is off",
@@ -121,7 +164,9 @@ std::optional<CheckResult> check_encryption(const Documents& documents) {
   if (!uses_encryption(documents)) return std::nullopt;
   const boost::json::array& nodes = list_at(documents.encryption.body, "nodes");
   if (nodes.empty()) result.unknown = {"the endpoint's release cannot report on encryption"};
+  add_key_problems(nodes, &result);
   add_unencrypted_files(nodes, &result);
+  add_unfinished_rotation(nodes, &result);
   add_plaintext_links(documents, &result);
   add_plaintext_backups(documents, &result);
   return result;

@@ -85,6 +85,13 @@ CheckResult check_status(const Documents& documents, const std::vector<CheckResu
   }
   result.findings = status_problems(documents.status.body);
   std::erase_if(result.findings, [&](const Finding& each) { return is_explained(each, others); });
+  // The encryption check reports these. In the status they share an id with other problems.
+  for (const boost::json::value& node : list_at(documents.encryption.body, "nodes")) {
+    const std::string problem = field(node, "key_problem");
+    std::erase_if(result.findings, [&](const Finding& each) {
+      return !problem.empty() && each.cause.find(problem) != std::string::npos;
+    });
+  }
   const std::string state = field(documents.status.body, "state");
   const bool refuses_writes = state == "read_only" || state == "unavailable";
   const Severity severity = refuses_writes ? Severity::critical : Severity::warning;

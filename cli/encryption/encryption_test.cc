@@ -65,7 +65,7 @@ TEST(RotationTextTest, ReleasesTheOldKeyOnlyIfNoMemberUsesIt) {
   const std::string changed = R"({"master_key":"other", "master_key_changed":true,)";
   EXPECT_THAT(with(changed + R"("previous_master_key":"new"})"), testing::HasSubstr("Keep the"));
   EXPECT_THAT(with(changed + R"("previous_master_key":"old"})"), testing::HasSubstr("may now be"));
-  EXPECT_THAT(with(R"({"error":"down"})"), testing::HasSubstr("Keep the old"));
+  EXPECT_THAT(with(R"({"error":"down"})"), testing::HasSubstr("Keep both"));
 }
 
 }  // namespace

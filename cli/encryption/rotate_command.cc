@@ -12,15 +12,38 @@ namespace {
 
 // The node waits for up to two minutes for the members' key providers.
 constexpr std::chrono::milliseconds kRotationTimeout = std::chrono::seconds(130);
+constexpr char kRotationDescription[] = "rotate the encryption keys of all members";
+
+void print_rotation_preview(Context& context, const boost::json::value& result) {
+  const boost::json::array& nodes = array_field(result, "nodes");
+  if (context.json()) {
+    context.out() << boost::json::object{{"dry_run", true},
+                                         {"changed", false},
+                                         {"would_change", true},
+                                         {"description", kRotationDescription},
+                                         {"nodes", nodes}}
+                  << '\n';
+    return;
+  }
+  print_dry_run(context, kRotationDescription, true);
+  for (const boost::json::value& node : nodes) {
+    const std::string change = is_true(node, "master_key_changed")
+                                   ? "change from " + field(node, "previous_master_key") + " to "
+                                   : "remain ";
+    context.out() << field(node, "id") << ": master key would " << change
+                  << field(node, "master_key") << '\n';
+  }
+}
 
 int rotate_keys(Context& context) {
   fetch_status(context.api());  // finds a responding endpoint within the usual timeout
   const auto api = context.api().clone(std::max(kRotationTimeout, context.api().timeout()));
-  const auto check = [&api] {
-    api->call(action_request(*api, "rotate", true));
-    return std::optional(true);
-  };
-  if (!approve(context, "rotate the encryption keys of all members", check)) return kDone;
+  if (context.is_dry_run()) {
+    print_rotation_preview(context,
+                           parse_document(api->call(action_request(*api, "rotate", true)).body));
+    return kDone;
+  }
+  if (!approve(context, kRotationDescription, [] { return std::optional(true); })) return kDone;
   const ActionResult result = act_on_members(*api, "rotate");
   note_change(context, result.document);
   if (context.json()) {
@@ -56,7 +79,7 @@ std::string describe_rotation(const boost::json::value& result) {
     }
     text += '\n';
   }
-  if (has_failure) return text + "\nKeep the old master key until this succeeds on all members.\n";
+  if (has_failure) return text + "\nKeep both master keys until this succeeds on all members.\n";
   // A provider that lags can give one member the key that another has just replaced.
   const bool uses_old_key = std::ranges::any_of(nodes, [&](const boost::json::value& node) {
     return master_keys.contains(field(node, "previous_master_key"));
@@ -86,7 +109,7 @@ Command rotate_command() {
               "and creates a new data key. To change the master key, put the new key before the\n"
               "old one on every node, run this, and remove the old key when the output says so.\n"
               "It waits up to 2m for the providers, and exits 1 unless all members have rotated.\n"
-              "It is safe to repeat. A dry run only fetches the keys.",
+              "It is safe to repeat. A dry run fetches the keys and shows their fingerprints.",
           .flags = {},
           .examples = {{"greyctl encryption rotate --dry-run", "check every key provider"},
                        {"greyctl encryption rotate", "after adding a new master key"}},

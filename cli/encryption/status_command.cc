@@ -34,6 +34,13 @@ int show_status(Context& context) {
                    size("quarantine_bytes")});
     const std::string note = field(node, "error") + field(node, "obstacle");
     if (!note.empty()) notes += field(node, "id") + ": " + note + "\n";
+    if (const std::string problem = field(node, "key_problem"); !problem.empty()) {
+      notes += field(node, "id") + ": " + problem + "\n";
+    }
+    if (const std::string key = field(node, "pending_master_key"); !key.empty()) {
+      notes += field(node, "id") + ": a rotation is pending, to master key " + key +
+               "; run greyctl encryption rotate\n";
+    }
     needs_rewrite = needs_rewrite || (bytes_to_rewrite(node) != 0 && !is_rewriting);
   }
   table.print(context.out(), context.colour());
@@ -52,6 +59,7 @@ Command status_command() {
               "A node is encrypted if all its data is under its active data key, and partial if\n"
               "some is plaintext, under an old key or in the quarantine. Otherwise it is\n"
               "off, or unknown if it does not respond. Master keys are shown as fingerprints.\n"
+              "Each node also checks that it has the keys for a restart.\n"
               "The command needs no quorum, and exits 0 in any state.",
           .flags = {},
           .examples = {{"greyctl encryption status", "one line per member"},

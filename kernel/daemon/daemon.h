@@ -76,6 +76,8 @@ class Daemon {
   // because of what stands in the data directory, 1 otherwise. Once.
   int run();
 
+  grey::Notices* notices() { return &notices_; }
+
  private:
   SignalWatch::Calls signal_calls();
   SignalWatch::Calls last_signal_calls();

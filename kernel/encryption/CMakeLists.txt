@@ -5,7 +5,8 @@ add_library(greyd_encryption STATIC
   node_encryption.cc
   quarantine_usage.cc
   secret_key.cc
-  stored_ring.cc)
+  stored_ring.cc
+  key_monitor.cc)
 target_link_libraries(greyd_encryption PUBLIC greyd_daemon PRIVATE grey::cipher)
 
 grey_add_test(key_ring_test

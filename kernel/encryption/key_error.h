@@ -16,6 +16,7 @@ struct [[nodiscard]] KeyError {
 
   Cause cause = Cause::none;
   std::string message;
+  bool is_malformed = false;  // the provider was reached, but its keys or options are invalid
 
   explicit operator bool() const { return cause != Cause::none; }
 };

@@ -1,5 +1,6 @@
 #include "encryption/key_manager.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <utility>
 
@@ -37,14 +38,15 @@ KeyManager::KeyManager(KeyManagerParts parts) : parts_(std::move(parts)) {
 
 KeyError KeyManager::fetch() {
   std::string error;
-  if (fetch_masters(&error).ok()) return {};
+  const grey::Status status = fetch_masters(&error);
+  if (status.ok()) return {};
   const StoredRing stored = read_stored_ring(parts_.data_dir, {});
   if (stored.newest.intact()) {
     error += ". " + parts_.data_dir + " needs the master key with fingerprint " +
              fingerprint_text(stored.newest.ring.master_fingerprint) +
              ": make it available and try again";
   }
-  return {KeyError::Cause::transient, error};
+  return {KeyError::Cause::transient, error, status.code == grey::StatusCode::invalid_argument};
 }
 
 grey::Status KeyManager::fetch_masters(std::string* error) {
@@ -95,6 +97,10 @@ KeyError KeyManager::start() {
     return {KeyError::Cause::transient, "cannot enable encryption at rest: " + error};
   }
   if (error.empty() && ring_.master_fingerprint != masters_.front().fingerprint()) {
+    log(grey::LogLevel::warning,
+        "the provider's first key has changed; rotating the master key from " +
+            fingerprint_text(ring_.master_fingerprint) + " to " +
+            fingerprint_text(masters_.front().fingerprint()));
     error = write_next_generation();
   }
   masters_.clear();
@@ -106,6 +112,28 @@ KeyError KeyManager::start() {
   log(grey::LogLevel::info,
       std::string("encryption at rest is enabled; master key fingerprint ") + state_.master_key);
   return {};
+}
+
+RestartCheck KeyManager::check_restart() {
+  RestartCheck result;
+  if (!fetch_masters(&result.problem).ok()) return result;
+  const StoredRing stored = read_stored_ring(parts_.data_dir, masters_);
+  const std::string first = fingerprint_text(masters_.front().fingerprint());
+  masters_.clear();
+  const KeyRing& ring = stored.newest.ring;
+  // The advice in `stored.error` is for a stopped node, which no longer has the keys in memory.
+  if (stored.error.cause == KeyError::Cause::configuration) {
+    result.problem = "the key provider no longer returns the master key " +
+                     fingerprint_text(ring.master_fingerprint);
+  } else if (!stored.newest.problem.empty() && !stored.other.problem.empty()) {
+    result.problem = stored.newest.name + " " + stored.newest.problem + " and " +
+                     stored.other.name + " " + stored.other.problem;
+  } else if (stored.error || std::ranges::count(ring.ids, keys_.active_key()) == 0) {
+    result.problem = "the key ring on disk was replaced by an older or foreign one";
+  } else if (first != current_state().master_key) {
+    result.pending_master_key = first;
+  }
+  return result;
 }
 
 std::string KeyManager::heal() {

@@ -24,6 +24,11 @@ struct KeyManagerParts {
   std::function<decltype(write_small_file)> write = write_small_file;  // tests inject faults here
 };
 
+struct RestartCheck {
+  std::string problem = {};             // why the node could not decrypt its data after a restart
+  std::string pending_master_key = {};  // the provider's first key's fingerprint, if not in use
+};
+
 // Creates, opens, heals and rotates a node's key ring. Call fetch(), then one of start(), load()
 // and create() with the directory locked. After that, any thread may use the interfaces that
 // query() returns: DataKeys and KeyRotation. Methods block; those that return a string return an
@@ -40,6 +45,9 @@ class KeyManager final : public Borrowed<grey::KeyRotation> {
   // FORMAT, is plaintext. Rotates if the master key has changed. A failed write is an error only
   // while enabling.
   KeyError start();
+
+  // After start(): fetches the keys and reads the ring again. Must not overlap with a rotation.
+  RestartCheck check_restart();
 
   // Opens the ring, if there is one, and changes nothing.
   KeyError load();

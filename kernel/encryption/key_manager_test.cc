@@ -4,11 +4,14 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <future>
 #include <map>
 #include <utility>
 
 #include "daemon/data_dir.h"
+#include "daemon/notice_board.h"
 #include "daemon/temp_dir.h"
+#include "encryption/key_monitor.h"
 #include "grey/cipher/record_cipher.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/status.h"
@@ -288,6 +291,48 @@ TEST_F(KeyManagerTest, ADryRunAConcurrentCallAndAFailedFetchChangeNothing) {
   EXPECT_THAT(error_.text, HasSubstr("the service is down"));
   EXPECT_EQ(state().master_key, fingerprint_of('a'));
   EXPECT_TRUE(files() == before);
+}
+
+TEST_F(KeyManagerTest, ARestartCheckNeedsOneCopyWithTheActiveKey) {
+  expect_healthy_start("a");
+  const std::string outdated = dir_.read(kKeyRingName);
+  ASSERT_TRUE(rotate("a").ok());
+  dir_.write(kKeyRingName, outdated);
+  EXPECT_EQ(keys_->check_restart().problem, "");
+  dir_.write(kKeyRingCopyName, outdated);
+  EXPECT_THAT(keys_->check_restart().problem, HasSubstr("older or foreign"));
+  ASSERT_TRUE(rotate("a").ok());
+  EXPECT_EQ(keys_->check_restart().problem, "");
+}
+
+TEST_F(KeyManagerTest, TheMonitorChecksWithoutARequest) {
+  expect_healthy_start("a");
+  provider_.names = "b";
+  std::promise<std::string> problem;
+  NoticeBoard notices;
+  notices.observe("encryption.keys", [&](const std::string& text) { problem.set_value(text); });
+  KeyMonitor monitor(keys_.get(), &log_, {.period = {}, .short_period = std::chrono::hours(1)});
+  auto reported = problem.get_future();
+  monitor.start(&notices);
+  ASSERT_EQ(reported.wait_for(std::chrono::minutes(1)), std::future_status::ready);
+  EXPECT_THAT(reported.get(), HasSubstr(fingerprint_of('a')));
+}
+
+TEST_F(KeyManagerTest, TheMonitorLimitsRequestedChecks) {
+  expect_healthy_start("a");
+  provider_.names = "ba";
+  int fetches = 0;
+  provider_.during_fetch = [&] { ++fetches; };
+  NoticeBoard notices;
+  KeyMonitor monitor(keys_.get(), &log_,
+                     {.min_interval = std::chrono::hours(1), .wait = std::chrono::minutes(1)});
+  monitor.start(&notices);
+  for (int i = 0; i < 3; ++i) {
+    EXPECT_TRUE(monitor.rotate_keys(KeyMonitor::kCheckOnly, &state_, &error_).ok());
+    EXPECT_EQ(state_.master_key, fingerprint_of('b'));
+  }
+  EXPECT_TRUE(monitor.stop());
+  EXPECT_EQ(fetches, 1);
 }
 
 TEST_F(KeyManagerTest, CountsQuarantinedFilesOfAnyAge) {

@@ -16,11 +16,15 @@ namespace {
 
 namespace fs = std::filesystem;
 
+bool looks_like_key(const std::string& path) {
+  return std::strspn(path.c_str(), "0123456789abcdefABCDEF") >= kEncryptionKeyBytes;
+}
+
 // The functions that return a string return the reason for a failure, or "".
 
 std::string resolve_credential(std::string& path) {
   if (path.find('/') != std::string::npos) return {};
-  if (std::strspn(path.c_str(), "0123456789abcdefABCDEF") >= kEncryptionKeyBytes) {
+  if (looks_like_key(path)) {
     return "plugins.options.file.path looks like a key; set it to the path of a file with the key";
   }
   const char* directory = std::getenv("CREDENTIALS_DIRECTORY");
@@ -65,18 +69,22 @@ bool is_inside(const fs::path& file, const fs::path& directory) {
          std::mismatch(outer.begin(), outer.end(), inner.begin(), inner.end()).first == outer.end();
 }
 
-void warn_if_exposed(Host* host, const std::string& path) {
+bool warn_if_exposed(Host* host, const std::string& path) {
+  bool is_exposed = false;
   struct stat info = {};
   if (::stat(path.c_str(), &info) == 0 && (info.st_mode & S_IROTH) != 0) {
     log_line(host, LogLevel::warning, "the master key file ", path,
              " is world-readable; restrict it with chmod o-rwx");
+    is_exposed = true;
   }
   const char* data_dir = host->config()->text("node.data_dir");
   if (data_dir && is_inside(path, data_dir)) {
     log_line(host, LogLevel::warning, "the master key file ", path,
              " is inside the data directory, so anyone with that disk can decrypt the data; move "
              "the file to another disk");
+    is_exposed = true;
   }
+  return is_exposed;
 }
 
 }  // namespace
@@ -85,7 +93,7 @@ Status FileProvider::fetch_keys(MasterKeyReceiver* receiver, ErrorText* error) n
   std::string path = host()->config()->text("path");  // the descriptor has a default
   if (const std::string problem = resolve_credential(path); !problem.empty()) {
     set_error(error, problem);
-    return make_status(StatusCode::invalid_argument);
+    return make_status(looks_like_key(path) ? StatusCode::invalid_argument : StatusCode::io_error);
   }
   SecretBuffer text(kMaxKeyTextBytes + 1);  // the extra byte reveals a file that is too large
   if (const std::string problem = read_file(path, text); !problem.empty()) {
@@ -96,7 +104,7 @@ Status FileProvider::fetch_keys(MasterKeyReceiver* receiver, ErrorText* error) n
     set_error(error, "the master key file " + path + " is invalid: " + problem);
     return make_status(StatusCode::invalid_argument);
   }
-  warn_if_exposed(host(), path);
+  if (!has_warned_) has_warned_ = warn_if_exposed(host(), path);
   return ok_status();
 }
 

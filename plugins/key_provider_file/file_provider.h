@@ -10,6 +10,9 @@ class FileProvider final : public KeyProviderPlugin {
  public:
   using KeyProviderPlugin::KeyProviderPlugin;
   Status fetch_keys(MasterKeyReceiver* receiver, ErrorText* error) noexcept override;
+
+ private:
+  bool has_warned_ = false;  // periodic checks must not fill the log
 };
 
 }  // namespace grey::key_file

@@ -1,7 +1,7 @@
 # Encryption at rest with real nodes. tests/long.sh runs downgrade_test.py with each release.
 add_library(crash_points MODULE crash_points.cc)
 
-foreach(name markers operations refusals)
+foreach(name key_checks markers operations refusals)
   grey_add_harness_test(encryption_${name}_test ${name}_test.py LABELS cluster long-sample)
 endforeach()
 grey_add_harness_test(encryption_crashes_test crashes_test.py SAMPLED NEEDS crash_points LABELS cluster long-sample)

@@ -77,6 +77,8 @@ json::object node_entry(const NodeEncryptionState& state) {
   set("active_key_bytes", state.active_key_bytes);
   set("quarantine_bytes", state.keys.quarantine_bytes);
   out["rewriting"] = state.rewriting;
+  if (!state.key_problem.empty()) out["key_problem"] = to_utf8(state.key_problem);
+  if (!state.pending_master_key.empty()) out["pending_master_key"] = state.pending_master_key;
   if (!is_measured) return out;
   const bool is_rewritten = state.plaintext_bytes == 0 && state.old_key_bytes == 0;
   out["state"] = is_rewritten && state.keys.quarantine_bytes == 0 ? "encrypted" : "partial";
@@ -121,7 +123,13 @@ Document rotation_document(const NodeEntries& nodes, bool is_dry_run) {
   out["changed"] =
       std::ranges::any_of(nodes, [](const json::object& node) { return !node.contains("error"); });
   out["nodes"] = json::array(nodes.begin(), nodes.end());
-  return all_members_document(nodes, "rotate the keys", is_dry_run, std::move(out));
+  Document document = all_members_document(nodes, "rotate the keys", is_dry_run, out);
+  if (is_dry_run && document.http_status == 200) {
+    json::object preview = fields_of(document.json);
+    preview["nodes"] = out["nodes"];
+    document.json = json::serialize(preview);
+  }
+  return document;
 }
 
 }  // namespace grey::kv

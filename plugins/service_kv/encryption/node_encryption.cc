@@ -25,6 +25,18 @@ bool needs_rewrite(const EncryptionUsage& usage) {
   return usage.plaintext_bytes != 0 || usage.old_key_bytes != 0;
 }
 
+// Blocks for about a second at most.
+void add_restart_check(KeyRotation* rotation, NodeEncryptionState* state) {
+  constexpr uint32_t kCheckOnly = 2;
+  auto offered = sized<KeyState>();
+  auto error = sized<ErrorText>();
+  if (!rotation->rotate_keys(kCheckOnly, &offered, &error).ok()) {
+    state->key_problem = error.text;
+  } else if (std::string_view(offered.master_key) != state->keys.master_key) {
+    state->pending_master_key = offered.master_key;
+  }
+}
+
 void set_encryption_gauges(Meter* meter, const NodeEncryptionState& state) {
   const auto set = [meter](const char* name, const char* help, const char* labels, uint64_t value) {
     Ref<Instrument>::adopt(meter->instrument(MetricKind::gauge, name, help, labels, nullptr, 0))
@@ -99,7 +111,11 @@ Async<NodeEncryptionState> NodeEncryption::run_round() {
   const uint64_t requested = rewrites_requested_;
   const bool starts_rewrite = requested != rewrites_started_;
   auto rules = sized<EncryptionUsage>();
-  const auto work = [&] { state = measure(starts_rewrite, &rules); };
+  const bool checks_keys = rotation_ && callers_ != 0;  // metrics must not call a key service
+  const auto work = [&] {
+    state = measure(starts_rewrite, &rules);
+    if (checks_keys) add_restart_check(rotation_.get(), &state);
+  };
   const bool has_run = co_await on_worker(scope_.loop(), host_->workers(), work);
   if (!has_run) {
     state.error = kNodeIsBusy;

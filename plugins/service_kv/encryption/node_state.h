@@ -31,6 +31,8 @@ struct NodeEncryptionState {
   uint64_t active_key_bytes = 0;
   bool rewriting = false;
   std::string obstacle = {};
+  std::string key_problem = {};
+  std::string pending_master_key = {};
 };
 
 struct NodeRotation {

@@ -87,7 +87,7 @@ struct KeyState {
   uint32_t data_keys;    // including the active one
   uint64_t active_key;
   uint64_t active_since_unix_ms;
-  uint64_t quarantine_bytes;  // set aside by repairs before the active key existed; never rewritten
+  uint64_t quarantine_bytes;  // all quarantined files; they are never rewritten
   char provider[32];
   char master_key[24];  // a fingerprint of 16 hexadecimal digits, which is not a secret
 };
@@ -100,10 +100,10 @@ class KeyRotation : public Object {
 
   virtual void key_state(KeyState* out) noexcept = 0;
 
-  // Fetches the provider's keys, and stores all data keys, with a new active one, under the current
-  // master key. If `dry_run` is 1, it only fetches. On success, `out` is the new state; after a dry
-  // run, it is the present state with the fingerprint of the provider's current key. After a
-  // failure the active key is unchanged, and `error` says why. `busy`: another call is in progress.
+  // Stores all data keys, with a new active one, under the provider's first key. `out` is the state
+  // afterwards, with that key's fingerprint. A failure keeps the active key, and sets `error`.
+  // If `dry_run` is 1, it only fetches the keys. If it is 2, it only reports a recent check, within
+  // about a second, and fails if the provider's keys and the stored ring would not allow a restart.
   virtual Status rotate_keys(uint32_t dry_run, KeyState* out, ErrorText* error) noexcept = 0;
 
  protected:

@@ -34,8 +34,8 @@ class KeyProvider : public Object {
   // use. On failure it passes none, and `error` names the source and the cause. Neither `error` nor
   // the log may contain key material.
   //
-  // It is called at the start and for each rotation, on any thread, one call at a time. It may
-  // block, but must give up within a bounded time.
+  // It is called at the start, for rotations and for periodic checks, on any thread, one call at a
+  // time. It may block for a bounded time. `invalid_argument`: the keys or options are malformed.
   virtual Status fetch_keys(MasterKeyReceiver* receiver, ErrorText* error) noexcept = 0;
 
  protected:

@@ -39,11 +39,13 @@ class KeySource final : public grey::KeyProviderPlugin {
     }
     grey::SecretBuffer text(grey::kMaxKeyTextBytes + 1);  // the parser refuses a full buffer
     std::string problem = read_source(source, text);
+    const bool was_read = problem.empty();
     // For binary keys, call receiver->on_master_key() instead, once you have all of them.
-    if (problem.empty()) problem = grey::parse_master_keys(text.text(), receiver);
+    if (was_read) problem = grey::parse_master_keys(text.text(), receiver);
     if (problem.empty()) return grey::ok_status();
     set_error(error, std::string("cannot fetch the master keys from ") + source + ": " + problem);
-    return make_status(grey::StatusCode::unreachable);
+    return make_status(was_read ? grey::StatusCode::invalid_argument
+                                : grey::StatusCode::unreachable);
   }
 };
 

@@ -1,0 +1,144 @@
+#include "encryption/key_monitor.h"
+
+#include <cstdio>
+#include <string>
+#include <utility>
+
+#include "grey/glue/bytes.h"
+#include "grey/glue/sized.h"
+#include "grey/glue/status.h"
+#include "host/no_signals.h"
+
+namespace greyd {
+namespace {
+
+// The remedy comes first, because a long cause may be truncated.
+std::string restart_warning(const RestartCheck& result) {
+  if (result.problem.empty()) return {};
+  return "do not restart this node: it could not decrypt its data. Make the old or a new master "
+         "key available, then run greyctl encryption rotate. Cause: " +
+         result.problem;
+}
+
+std::string pending_rotation_notice(const RestartCheck& result) {
+  if (result.pending_master_key.empty()) return {};
+  return "a rotation is pending, to master key " + result.pending_master_key +
+         "; keep both keys until greyctl encryption rotate succeeds";
+}
+
+grey::KeyState key_state_of(KeyManager* keys) {
+  grey::KeyState state{};
+  state.struct_size = sizeof(state);
+  keys->key_state(&state);
+  return state;
+}
+
+}  // namespace
+
+KeyMonitor::KeyMonitor(KeyManager* keys, grey::Log* log, KeyCheckTimes times)
+    : keys_(keys), log_(log), times_(times) {}
+
+KeyMonitor::~KeyMonitor() {
+  stop();
+  if (thread_.joinable()) thread_.join();
+}
+
+void KeyMonitor::start(grey::Notices* notices) {
+  const NoSignals no_signals;
+  const std::lock_guard lock(mutex_);
+  notices_ = notices;
+  thread_ = std::thread([this] { run(); });
+}
+
+bool KeyMonitor::stop() {
+  std::unique_lock lock(mutex_);
+  notices_ = nullptr;
+  changed_.notify_all();
+  return changed_.wait_for(lock, times_.wait, [this] { return !checking_; });
+}
+
+void KeyMonitor::run() {
+  // Any other provider may call a service that charges for each request.
+  const bool is_cheap = std::string(key_state_of(keys_).provider) == "file";
+  std::unique_lock lock(mutex_);
+  while (true) {
+    const auto period = is_cheap || !result_.problem.empty() ? times_.short_period : times_.period;
+    changed_.wait_for(lock, period, [this] { return checking_ || !notices_; });
+    if (!notices_) break;
+    if (!std::exchange(checking_, true)) check_began_ = Clock::now();
+    lock.unlock();
+    check();
+    lock.lock();
+  }
+  checking_ = false;
+  changed_.notify_all();
+}
+
+void KeyMonitor::check() {
+  const std::lock_guard provider_lock(provider_mutex_);
+  const RestartCheck result = keys_->check_restart();
+  const std::lock_guard lock(mutex_);
+  publish(result);
+  fresh_until_ = Clock::now() + times_.min_interval;
+  checking_ = false;
+  changed_.notify_all();
+}
+
+RestartCheck KeyMonitor::recent_result() {
+  std::unique_lock lock(mutex_);
+  if (notices_ && !checking_ && Clock::now() >= fresh_until_) {
+    checking_ = true;
+    check_began_ = Clock::now();
+    changed_.notify_all();
+  }
+  changed_.wait_until(lock, check_began_ + times_.wait, [this] { return !checking_; });
+  if (checking_ && result_.problem.empty() && Clock::now() >= check_began_ + times_.overdue) {
+    publish({.problem = "the key provider has not responded"});
+  }
+  return result_;
+}
+
+void KeyMonitor::publish(const RestartCheck& result) {
+  if (!notices_) return;
+  const std::string warning = restart_warning(result);
+  if (result.problem != result_.problem) {
+    const std::string line = warning.empty() ? "the encryption keys are available again" : warning;
+    log_->write(warning.empty() ? grey::LogLevel::info : grey::LogLevel::warning,
+                grey::view_of(line));
+  }
+  result_ = result;
+  notices_->set("encryption.keys", grey::NoticeKind::problem, warning.c_str());
+  notices_->set("encryption.rotation", grey::NoticeKind::notice,
+                pending_rotation_notice(result).c_str());
+}
+
+grey::Object* KeyMonitor::query(const char* interface_id) noexcept {
+  if (grey::Object* self = Borrowed::query(interface_id)) return self;
+  return keys_->query(interface_id);
+}
+
+grey::Status KeyMonitor::rotate_keys(uint32_t dry_run, grey::KeyState* out,
+                                     grey::ErrorText* error) noexcept {
+  if (dry_run != kCheckOnly) {
+    const std::lock_guard provider_lock(provider_mutex_);
+    const grey::Status status = keys_->rotate_keys(dry_run, out, error);
+    const std::lock_guard lock(mutex_);
+    if (status.ok() && dry_run == 0) publish({});
+    fresh_until_ = {};
+    return status;
+  }
+  const RestartCheck result = recent_result();
+  if (!result.problem.empty()) {
+    grey::set_error(error, restart_warning(result));
+    return grey::make_status(grey::StatusCode::failed_precondition, "the node could not restart");
+  }
+  grey::KeyState state = key_state_of(keys_);
+  if (!result.pending_master_key.empty()) {
+    std::snprintf(state.master_key, sizeof(state.master_key), "%s",
+                  result.pending_master_key.c_str());
+  }
+  grey::fill_struct(out, state);
+  return grey::ok_status();
+}
+
+}  // namespace greyd

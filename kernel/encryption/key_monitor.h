@@ -1,0 +1,70 @@
+#ifndef GREY_KERNEL_ENCRYPTION_KEY_MONITOR_H_
+#define GREY_KERNEL_ENCRYPTION_KEY_MONITOR_H_
+
+#include <chrono>
+#include <condition_variable>
+#include <mutex>
+#include <thread>
+
+#include "encryption/key_manager.h"
+#include "grey/notices.h"
+
+namespace greyd {
+
+struct KeyCheckTimes {
+  using Duration = std::chrono::milliseconds;
+
+  Duration period = std::chrono::minutes(5);
+  Duration short_period = std::chrono::seconds(30);  // for a key file, and after a failure
+  Duration min_interval = std::chrono::seconds(10);  // before a requested check
+  Duration wait = std::chrono::seconds(1);           // for a check in progress
+  Duration overdue = std::chrono::seconds(10);       // a longer check is reported as a problem
+};
+
+// Checks on its own thread that a running node could start again, and publishes the result as a
+// notice. Plugins reach the KeyManager through it, so that checks and rotations never overlap.
+class KeyMonitor final : public Borrowed<grey::KeyRotation> {
+ public:
+  static constexpr uint32_t kCheckOnly = 2;  // as `dry_run` of rotate_keys()
+
+  // The pointers are borrowed. `keys` has been started.
+  KeyMonitor(KeyManager* keys, grey::Log* log, KeyCheckTimes times = {});
+  // Waits for the provider, if stop() has returned false.
+  ~KeyMonitor() override;
+
+  // `notices` is borrowed until stop().
+  void start(grey::Notices* notices);
+  // False if a check is still waiting for the provider, which cannot be interrupted.
+  bool stop();
+
+  grey::Object* query(const char* interface_id) noexcept override;
+  void key_state(grey::KeyState* out) noexcept override { keys_->key_state(out); }
+  grey::Status rotate_keys(uint32_t dry_run, grey::KeyState* out,
+                           grey::ErrorText* error) noexcept override;
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  void run();
+  void check();
+  RestartCheck recent_result();
+  void publish(const RestartCheck& result);  // with `mutex_` held
+
+  KeyManager* const keys_;
+  grey::Log* const log_;
+  const KeyCheckTimes times_;
+  std::mutex provider_mutex_;  // locked before `mutex_`
+
+  std::mutex mutex_;  // guards the rest
+  std::condition_variable changed_;
+  grey::Notices* notices_ = nullptr;  // null unless the monitor is running
+  bool checking_ = false;
+  Clock::time_point check_began_;
+  Clock::time_point fresh_until_;
+  RestartCheck result_;
+  std::thread thread_;
+};
+
+}  // namespace greyd
+
+#endif  // GREY_KERNEL_ENCRYPTION_KEY_MONITOR_H_
