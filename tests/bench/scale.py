@@ -21,6 +21,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
+import bulk_load
 from clusters import BenchError
 from scale_cluster import SLOWEST_STEP_S, Figures, ScaleCluster, alternate, disk_bytes_written, progress, run_measured
 
@@ -72,7 +73,8 @@ class Benchmark:
         if not record.exists():
             disk_before = disk_bytes_written(self.options.data)
             with self.large() as cluster:
-                figures = cluster.bench("load", "--connections", 48, "--pipeline", 64, "--timeout", 60)
+                figures = bulk_load.load(cluster.endpoints(), self.options.keys)
+                figures["anonymous_mib"] = cluster.anonymous_mib()
                 cluster.wait_idle()
                 used = cluster.usage()
             stored = sum(file.stat().st_size for file in Path(cluster.data(1), cluster.engine).rglob("*"))
