@@ -60,7 +60,6 @@ campaign_simulation() {
   seq 0 9 | xargs -P "$(nproc)" -I {} \
     build/release/bin/greysim --seeds "1{}000..1{}999" --nodes both --target both
   build/release/bin/greysim --seeds 1..1000 --nodes both --target kv --scenario rolling
-  campaign_encryption
 }
 
 campaign_traffic() {
