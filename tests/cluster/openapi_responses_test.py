@@ -21,7 +21,8 @@ SESSION_WINDOW = 64
 # They need faults, identities or amounts of data that this test does not produce.
 RARE_FIELDS = {"AuditEvent.suppressed", "KeyCount.next", "Keyspace.next", "Lease.owner_base64",
                "RecoveryGroup.last_entry_ms", "RecoveryGroup.missing_entries", "RecoveryGroup.split",
-               "RecoveryPlan.splits", "RenamedKeys.next", "NodeEncryption.obstacle"}
+               "RecoveryPlan.splits", "RenamedKeys.next", "NodeEncryption.obstacle", "NodeEncryption.key_problem",
+               "NodeEncryption.pending_master_key"}
 
 
 def session(serial):

@@ -25,8 +25,9 @@ def main():
     code, strict = run(sys.argv[1], "--require-marks")
     assert code == 1, (code, strict)
     named = names(r"^NEVER REACHED: (.*)$", strict)
-    need_other_clients = ("sim: combined:", "sim: watch: all shards", "keyspace:", "sim: keyspace:", "sim: focus:")
-    required = [mark for mark in marks if not mark.startswith(need_other_clients)]
+    need_further_flags = ("sim: combined:", "sim: watch: all shards", "keyspace:", "sim: keyspace:", "sim: focus:",
+                          "encryption:")
+    required = [mark for mark in marks if not mark.startswith(need_further_flags)]
     assert named == sorted(required + faults), (named, marks, faults)
     code, partial = run(sys.argv[1], "--require-mark", "sim: watch:")
     assert code == 1, (code, partial)
