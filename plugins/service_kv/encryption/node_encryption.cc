@@ -9,7 +9,7 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint64_t kUsagePeriodNs = 30'000'000'000;
+constexpr uint64_t kEncryptionUsagePeriodNs = 30'000'000'000;
 constexpr uint32_t kMaxUsageCallers = 64;
 constexpr char kNodeIsBusy[] = "the node is too busy; try again";
 constexpr char kNodeIsNotServing[] = "the node is starting or shutting down";
@@ -84,7 +84,7 @@ Async<> NodeEncryption::refresh_metrics() {
   bool is_running = !scope_.stopping();
   while (is_running) {
     co_await rounds_.current();
-    is_running = co_await scope_.sleep(kUsagePeriodNs);
+    is_running = co_await scope_.sleep(kEncryptionUsagePeriodNs);
   }
 }
 
