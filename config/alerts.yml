@@ -112,6 +112,15 @@ groups:
           summary: "Changed settings need a restart; greyctl cluster status names them"
           runbook: "docs/runbook.md#greyconfigrestartpending"
 
+      - alert: GreyEncryptionKeysUnavailable
+        expr: grey_encryption_keys_unavailable == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The encryption keys are unavailable; do not restart the node"
+          runbook: "docs/runbook.md#greyencryptionkeysunavailable"
+
       - alert: GreyNodeDown
         # Change the job name here if your scrape configuration uses another.
         expr: up{job="grey"} == 0

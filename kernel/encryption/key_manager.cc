@@ -52,6 +52,7 @@ KeyError KeyManager::fetch() {
 grey::Status KeyManager::fetch_masters(std::string* error) {
   MasterKeyList list;
   grey::ErrorText text = grey::empty_error_text();
+  const auto began = std::chrono::steady_clock::now();
   grey::Status status = parts_.provider->fetch_keys(&list, &text);
   text.text[sizeof(text.text) - 1] = '\0';
   if (status.ok() && (list.keys.empty() || list.keys.size() > grey::kMaxMasterKeys)) {
@@ -61,6 +62,7 @@ grey::Status KeyManager::fetch_masters(std::string* error) {
   }
   if (status.ok()) {
     masters_ = std::move(list.keys);
+    fetch_time_ = std::chrono::steady_clock::now() - began;
   } else {
     *error = "cannot get the master key from the key provider \"" + parts_.provider_name +
              "\": " + (text.text[0] != '\0' ? std::string(text.text) : grey::describe(status));
@@ -204,11 +206,6 @@ std::string KeyManager::missing_key_problem() const {
          "keyring and keyring.copy, or move away files that came from another node";
 }
 
-grey::Object* KeyManager::query(const char* interface_id) noexcept {
-  if (grey::Object* keys = keys_.query(interface_id)) return keys;
-  return Borrowed::query(interface_id);
-}
-
 grey::KeyState KeyManager::current_state() {
   std::unique_lock lock(state_mutex_);
   grey::KeyState state = state_;
@@ -217,20 +214,14 @@ grey::KeyState KeyManager::current_state() {
   return state;
 }
 
-void KeyManager::key_state(grey::KeyState* out) noexcept {
+void KeyManager::key_state(grey::KeyState* out) {
   grey::fill_struct(out, current_state());
 }
 
-grey::Status KeyManager::rotate_keys(uint32_t dry_run, grey::KeyState* out,
-                                     grey::ErrorText* error) noexcept {
-  if (rotating_.exchange(true)) {
-    grey::set_error(error, "another key rotation is in progress; try again");
-    return grey::make_status(grey::StatusCode::busy, "another key rotation is in progress");
-  }
+grey::Status KeyManager::rotate_keys(bool dry_run, grey::KeyState* out, grey::ErrorText* error) {
   std::string problem;
-  const grey::Status status = rotate(dry_run != 0, out, &problem);
+  const grey::Status status = rotate(dry_run, out, &problem);
   masters_.clear();
-  rotating_ = false;
   if (!status.ok()) {
     log(grey::LogLevel::warning, "key rotation failed: " + problem);
     grey::set_error(error, problem);

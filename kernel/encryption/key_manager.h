@@ -2,6 +2,7 @@
 #define GREY_KERNEL_ENCRYPTION_KEY_MANAGER_H_
 
 #include <atomic>
+#include <chrono>
 #include <functional>
 #include <mutex>
 #include <string>
@@ -30,10 +31,10 @@ struct RestartCheck {
 };
 
 // Creates, opens, heals and rotates a node's key ring. Call fetch(), then one of start(), load()
-// and create() with the directory locked. After that, any thread may use the interfaces that
-// query() returns: DataKeys and KeyRotation. Methods block; those that return a string return an
+// and create() with the directory locked. After that, any thread may use data_keys() and
+// key_state(). Other calls must not overlap. Methods block; those that return a string return an
 // error message, or nothing.
-class KeyManager final : public Borrowed<grey::KeyRotation> {
+class KeyManager {
  public:
   explicit KeyManager(KeyManagerParts parts);
 
@@ -46,8 +47,10 @@ class KeyManager final : public Borrowed<grey::KeyRotation> {
   // while enabling.
   KeyError start();
 
-  // After start(): fetches the keys and reads the ring again. Must not overlap with a rotation.
+  // After start(): fetches the keys and reads the ring again.
   RestartCheck check_restart();
+  // How long the latest successful fetch took. Any thread.
+  std::chrono::nanoseconds fetch_time() const { return fetch_time_; }
 
   // Opens the ring, if there is one, and changes nothing.
   KeyError load();
@@ -63,10 +66,9 @@ class KeyManager final : public Borrowed<grey::KeyRotation> {
   std::string missing_key_problem() const;
 
   grey::DataKeys* data_keys() { return &keys_; }
-  grey::Object* query(const char* interface_id) noexcept override;
-  void key_state(grey::KeyState* out) noexcept override;
-  grey::Status rotate_keys(uint32_t dry_run, grey::KeyState* out,
-                           grey::ErrorText* error) noexcept override;
+  // As in grey::KeyRotation.
+  void key_state(grey::KeyState* out);
+  grey::Status rotate_keys(bool dry_run, grey::KeyState* out, grey::ErrorText* error);
 
  private:
   grey::Status fetch_masters(std::string* error);
@@ -81,9 +83,10 @@ class KeyManager final : public Borrowed<grey::KeyRotation> {
   DataKeySet keys_;
   StoredRing stored_;  // as load() found it
 
-  std::atomic<bool> rotating_{false};  // guards the next two
-  std::vector<SecretKey> masters_;     // a running node erases them after each use
+  std::vector<SecretKey> masters_;  // a running node erases them after each use
   KeyRing ring_;  // includes the keys of failed rotations, which one copy may have
+
+  std::atomic<std::chrono::nanoseconds> fetch_time_{std::chrono::nanoseconds::zero()};
 
   std::mutex state_mutex_;
   grey::KeyState state_{};

@@ -94,7 +94,7 @@ class KeyManagerTest : public ::testing::Test {
   grey::Status rotate(const std::string& masters, int steps = kNoFault) {
     provider_.names = masters;
     steps_left_ = steps;
-    return keys_->rotate_keys(0, &state_, &error_);
+    return keys_->rotate_keys(false, &state_, &error_);
   }
 
   const grey::KeyState& state() {
@@ -280,11 +280,11 @@ TEST_F(KeyManagerTest, AnotherNodesRingOverwritesNothing) {
   EXPECT_THAT(keys_->missing_key_problem(), HasSubstr("not in its key ring"));
 }
 
-TEST_F(KeyManagerTest, ADryRunAConcurrentCallAndAFailedFetchChangeNothing) {
+TEST_F(KeyManagerTest, ADryRunAndAFailedFetchChangeNothing) {
   expect_healthy_start("a");
   const auto before = files();
-  provider_.during_fetch = [this] { EXPECT_EQ(rotate("b").code, grey::StatusCode::busy); };
-  ASSERT_TRUE(keys_->rotate_keys(1, &state_, &error_).ok());
+  provider_.names = "b";
+  ASSERT_TRUE(keys_->rotate_keys(true, &state_, &error_).ok());
   EXPECT_EQ(state_.master_key, fingerprint_of('b'));
   provider_.reachable = false;
   EXPECT_EQ(rotate("b").code, grey::StatusCode::unreachable);
@@ -327,12 +327,30 @@ TEST_F(KeyManagerTest, TheMonitorLimitsRequestedChecks) {
   KeyMonitor monitor(keys_.get(), &log_,
                      {.min_interval = std::chrono::hours(1), .wait = std::chrono::minutes(1)});
   monitor.start(&notices);
+  EXPECT_TRUE(monitor.check_keys(0, &state_, &error_).ok());
+  EXPECT_EQ(fetches, 0);
   for (int i = 0; i < 3; ++i) {
-    EXPECT_TRUE(monitor.rotate_keys(KeyMonitor::kCheckOnly, &state_, &error_).ok());
+    EXPECT_TRUE(monitor.check_keys(1, &state_, &error_).ok());
     EXPECT_EQ(state_.master_key, fingerprint_of('b'));
   }
   EXPECT_TRUE(monitor.stop());
   EXPECT_EQ(fetches, 1);
+}
+
+TEST_F(KeyManagerTest, TheMonitorAllowsForASlowProvider) {
+  constexpr std::chrono::milliseconds kUsualTime{50};
+  provider_.during_fetch = [&] { std::this_thread::sleep_for(kUsualTime); };
+  expect_healthy_start("a");
+  std::promise<void> response;
+  provider_.during_fetch = [responded = response.get_future().share()] { responded.wait(); };
+  NoticeBoard notices;
+  KeyMonitor monitor(keys_.get(), &log_, {.wait = {}, .overdue = {}});
+  monitor.start(&notices);
+  const auto began = std::chrono::steady_clock::now();
+  while (monitor.check_keys(1, &state_, &error_).ok()) std::this_thread::yield();
+  EXPECT_GE(std::chrono::steady_clock::now() - began, 2 * kUsualTime);
+  EXPECT_THAT(error_.text, HasSubstr("has not responded"));
+  response.set_value();
 }
 
 TEST_F(KeyManagerTest, CountsQuarantinedFilesOfAnyAge) {

@@ -84,15 +84,17 @@ void KeyMonitor::check() {
   changed_.notify_all();
 }
 
-RestartCheck KeyMonitor::recent_result() {
+RestartCheck KeyMonitor::latest_result(bool refresh) {
   std::unique_lock lock(mutex_);
-  if (notices_ && !checking_ && Clock::now() >= fresh_until_) {
+  if (refresh && notices_ && !checking_ && Clock::now() >= fresh_until_) {
     checking_ = true;
     check_began_ = Clock::now();
     changed_.notify_all();
   }
   changed_.wait_until(lock, check_began_ + times_.wait, [this] { return !checking_; });
-  if (checking_ && result_.problem.empty() && Clock::now() >= check_began_ + times_.overdue) {
+  // Twice, because the check may have waited for a rotation.
+  const auto deadline = check_began_ + 2 * keys_->fetch_time() + times_.overdue;
+  if (checking_ && result_.problem.empty() && Clock::now() >= deadline) {
     publish({.problem = "the key provider has not responded"});
   }
   return result_;
@@ -114,20 +116,22 @@ void KeyMonitor::publish(const RestartCheck& result) {
 
 grey::Object* KeyMonitor::query(const char* interface_id) noexcept {
   if (grey::Object* self = Borrowed::query(interface_id)) return self;
-  return keys_->query(interface_id);
+  return keys_->data_keys()->query(interface_id);
 }
 
 grey::Status KeyMonitor::rotate_keys(uint32_t dry_run, grey::KeyState* out,
                                      grey::ErrorText* error) noexcept {
-  if (dry_run != kCheckOnly) {
-    const std::lock_guard provider_lock(provider_mutex_);
-    const grey::Status status = keys_->rotate_keys(dry_run, out, error);
-    const std::lock_guard lock(mutex_);
-    if (status.ok() && dry_run == 0) publish({});
-    fresh_until_ = {};
-    return status;
-  }
-  const RestartCheck result = recent_result();
+  const std::lock_guard provider_lock(provider_mutex_);
+  const grey::Status status = keys_->rotate_keys(dry_run != 0, out, error);
+  const std::lock_guard lock(mutex_);
+  if (status.ok() && dry_run == 0) publish({});
+  fresh_until_ = {};
+  return status;
+}
+
+grey::Status KeyMonitor::check_keys(uint32_t refresh, grey::KeyState* out,
+                                    grey::ErrorText* error) noexcept {
+  const RestartCheck result = latest_result(refresh != 0);
   if (!result.problem.empty()) {
     grey::set_error(error, restart_warning(result));
     return grey::make_status(grey::StatusCode::failed_precondition, "the node could not restart");

@@ -18,15 +18,13 @@ struct KeyCheckTimes {
   Duration short_period = std::chrono::seconds(30);  // for a key file, and after a failure
   Duration min_interval = std::chrono::seconds(10);  // before a requested check
   Duration wait = std::chrono::seconds(1);           // for a check in progress
-  Duration overdue = std::chrono::seconds(10);       // a longer check is reported as a problem
+  Duration overdue = std::chrono::seconds(10);       // beyond the provider's usual time: a problem
 };
 
 // Checks on its own thread that a running node could start again, and publishes the result as a
 // notice. Plugins reach the KeyManager through it, so that checks and rotations never overlap.
 class KeyMonitor final : public Borrowed<grey::KeyRotation> {
  public:
-  static constexpr uint32_t kCheckOnly = 2;  // as `dry_run` of rotate_keys()
-
   // The pointers are borrowed. `keys` has been started.
   KeyMonitor(KeyManager* keys, grey::Log* log, KeyCheckTimes times = {});
   // Waits for the provider, if stop() has returned false.
@@ -41,13 +39,15 @@ class KeyMonitor final : public Borrowed<grey::KeyRotation> {
   void key_state(grey::KeyState* out) noexcept override { keys_->key_state(out); }
   grey::Status rotate_keys(uint32_t dry_run, grey::KeyState* out,
                            grey::ErrorText* error) noexcept override;
+  grey::Status check_keys(uint32_t refresh, grey::KeyState* out,
+                          grey::ErrorText* error) noexcept override;
 
  private:
   using Clock = std::chrono::steady_clock;
 
   void run();
   void check();
-  RestartCheck recent_result();
+  RestartCheck latest_result(bool refresh);
   void publish(const RestartCheck& result);  // with `mutex_` held
 
   KeyManager* const keys_;

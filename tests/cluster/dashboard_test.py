@@ -12,6 +12,7 @@ from urllib.parse import urlencode
 from access_fixture import Redis
 from certificates import Authority
 from harness import Client, ClusterTest, Ports, Settings, Unanswered, main, make_directory, start_process, wait_until
+from master_key import master_key_file
 from tls_test import TlsCluster
 
 CONFIG = Path(__file__).resolve().parents[2] / "config"
@@ -46,8 +47,10 @@ class LivePrometheus(ClusterTest):
         for node in cls.cluster.nodes:
             node.redis_port = Ports.take()
             plugins = {"api": ["http", "resp"], "options": {"resp": {"address": f"127.0.0.1:{node.redis_port}"}}}
-            with open(node.config_file, "a", encoding="utf-8") as config:
-                config.write(f"\nplugins: {json.dumps(plugins)}\n")
+            plugins["options"]["file"] = {"path": master_key_file(cls.cluster)}
+            config = Path(node.config_file)
+            text = config.read_text().replace("\nsecurity:\n", "\nsecurity:\n  encryption: {key_provider: file}\n")
+            config.write_text(f"{text}\nplugins: {json.dumps(plugins)}\n")
         cls.cluster.start().wait_healthy(PATIENCE_S)
         cls.instances = [f"127.0.0.1:{node.metrics_port}" for node in cls.cluster.nodes]
         cls.start_prometheus()

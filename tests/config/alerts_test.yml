@@ -165,6 +165,22 @@ tests:
         exp_alerts: []
 
   - interval: 15s
+    name: unavailable encryption keys, brief and lasting
+    input_series:
+      - series: grey_encryption_keys_unavailable{instance="brief"}
+        values: 0x8 1x4
+      - series: grey_encryption_keys_unavailable{instance="lasting"}
+        values: 1x13
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: GreyEncryptionKeysUnavailable
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: lasting}
+            exp_annotations:
+              summary: "The encryption keys are unavailable; do not restart the node"
+              runbook: "docs/runbook.md#greyencryptionkeysunavailable"
+
+  - interval: 15s
     name: stuck locks, brief and lasting
     input_series:
       - series: grey_txn_stuck_locks{instance="brief"}

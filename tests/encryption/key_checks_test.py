@@ -18,6 +18,7 @@ class KeyChecks(EncryptionTest):
     def assert_reported_until_rotation(self, cause):
         cluster = self.cluster
         self.wait_for(cause, "encryption", "status")
+        self.assertIn("\ngrey_encryption_keys_unavailable 1\n", cluster.nodes[0].metrics())
         self.assertEqual(cluster.findings().get("encryption.keys_unavailable"), "critical")
         wait_until(lambda: cause in self.cluster_status("problems"), PATIENCE_S, "a problem", 0.1)
         self.assertRegex(self.cluster_status("problems"), "do not restart.*greyctl encryption rotate")
@@ -25,6 +26,7 @@ class KeyChecks(EncryptionTest):
         cluster.set_keys(new_key())
         cluster.greyctl("encryption", "rotate")
         self.assertEqual(cluster.reported("key_problem"), [None])
+        self.assertIn("\ngrey_encryption_keys_unavailable 0\n", cluster.nodes[0].metrics())
         wait_until(lambda: not self.cluster_status("problems"), PATIENCE_S, "no problem", 0.1)
 
     def test_lost_keys(self):

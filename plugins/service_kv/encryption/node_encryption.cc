@@ -26,11 +26,10 @@ bool needs_rewrite(const EncryptionUsage& usage) {
 }
 
 // Blocks for about a second at most.
-void add_restart_check(KeyRotation* rotation, NodeEncryptionState* state) {
-  constexpr uint32_t kCheckOnly = 2;
+void add_restart_check(KeyRotation* rotation, bool refresh, NodeEncryptionState* state) {
   auto offered = sized<KeyState>();
   auto error = sized<ErrorText>();
-  if (!rotation->rotate_keys(kCheckOnly, &offered, &error).ok()) {
+  if (!rotation->check_keys(refresh ? 1 : 0, &offered, &error).ok()) {
     state->key_problem = error.text;
   } else if (std::string_view(offered.master_key) != state->keys.master_key) {
     state->pending_master_key = offered.master_key;
@@ -42,6 +41,10 @@ void set_encryption_gauges(Meter* meter, const NodeEncryptionState& state) {
     Ref<Instrument>::adopt(meter->instrument(MetricKind::gauge, name, help, labels, nullptr, 0))
         ->set(static_cast<double>(value));
   };
+  set("grey_encryption_keys_unavailable",
+      "1 if this node could not decrypt its data after a restart.", "",
+      state.key_problem.empty() ? 0 : 1);
+  if (!state.error.empty()) return;
   const auto set_bytes = [&set](const char* labels, uint64_t bytes) {
     set("grey_encryption_bytes",
         "With encryption at rest, the size of this node's data files by state: plaintext, "
@@ -111,10 +114,10 @@ Async<NodeEncryptionState> NodeEncryption::run_round() {
   const uint64_t requested = rewrites_requested_;
   const bool starts_rewrite = requested != rewrites_started_;
   auto rules = sized<EncryptionUsage>();
-  const bool checks_keys = rotation_ && callers_ != 0;  // metrics must not call a key service
+  const bool refresh = callers_ != 0;  // metrics must not call a key service
   const auto work = [&] {
     state = measure(starts_rewrite, &rules);
-    if (checks_keys) add_restart_check(rotation_.get(), &state);
+    if (rotation_) add_restart_check(rotation_.get(), refresh, &state);
   };
   const bool has_run = co_await on_worker(scope_.loop(), host_->workers(), work);
   if (!has_run) {
@@ -130,7 +133,7 @@ Async<NodeEncryptionState> NodeEncryption::run_round() {
   if (!are_rules_saved_) {
     state.add_obstacle(std::string(kAccessFilePath) + " cannot be rewritten; see the node's log");
   }
-  if (state.error.empty()) set_encryption_gauges(host_->meter(), state);
+  set_encryption_gauges(host_->meter(), state);
   co_return state;
 }
 

@@ -93,7 +93,7 @@ struct KeyState {
 };
 
 // Key administration, for the service. Host::query() returns it in a running node with encryption.
-// Both methods block, so call them on a worker thread.
+// The methods block, so call them on a worker thread.
 class KeyRotation : public Object {
  public:
   static constexpr char kInterfaceId[] = "grey.host.key_rotation/1";
@@ -102,9 +102,13 @@ class KeyRotation : public Object {
 
   // Stores all data keys, with a new active one, under the provider's first key. `out` is the state
   // afterwards, with that key's fingerprint. A failure keeps the active key, and sets `error`.
-  // If `dry_run` is 1, it only fetches the keys. If it is 2, it only reports a recent check, within
-  // about a second, and fails if the provider's keys and the stored ring would not allow a restart.
+  // If `dry_run` is 1, it only fetches the keys.
   virtual Status rotate_keys(uint32_t dry_run, KeyState* out, ErrorText* error) noexcept = 0;
+
+  // Reports the host's latest periodic check, within about a second. It fails, and sets `error`, if
+  // the provider's keys and the stored ring would not allow a restart. `out` has the fingerprint of
+  // the provider's first key. If `refresh` is 1, an outdated check is repeated first.
+  virtual Status check_keys(uint32_t refresh, KeyState* out, ErrorText* error) noexcept = 0;
 
  protected:
   ~KeyRotation() = default;

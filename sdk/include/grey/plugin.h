@@ -88,8 +88,8 @@ struct PluginDescriptor {
   char version[24] = {};
   char license[32] = {};  // an SPDX identifier
   char summary[128] = {};
-  char kind[16] =
-      {};  // "transport", "consensus", "storage", "membership", "metrics", "service", "api"
+  // "transport", "consensus", "storage", "membership", "metrics", "service", "api", "key_provider"
+  char kind[16] = {};
   char provides[kMaxInterfaces][40] =
       {};  // interface ids that query() of the plugin answers; empty: none
   char needs[kMaxInterfaces][40] = {};  // interface ids that must be there before start()

@@ -1179,6 +1179,8 @@ struct grey_key_rotation_functions {
   void (*key_state)(struct grey_key_rotation *self, struct grey_key_state *out);
   struct grey_status (*rotate_keys)(struct grey_key_rotation *self, uint32_t dry_run, struct
       grey_key_state *out, struct grey_error_text *error);
+  struct grey_status (*check_keys)(struct grey_key_rotation *self, uint32_t refresh, struct
+      grey_key_state *out, struct grey_error_text *error);
 };
 struct grey_key_rotation {
   const struct grey_key_rotation_functions *functions;
