@@ -33,6 +33,14 @@ void delete_obsolete_files(Database* db) {
   }
 }
 
+bool is_still_in_its_level(rocksdb::DB* db, const rocksdb::LiveFileMetaData& table) {
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  db->GetLiveFilesMetaData(&tables);
+  return std::ranges::any_of(tables, [&](const rocksdb::LiveFileMetaData& live) {
+    return live.name == table.name && live.level == table.level;
+  });
+}
+
 Status encryption_is_inactive() {
   return make_status(StatusCode::failed_precondition, "the engine is not running with encryption");
 }
@@ -173,6 +181,9 @@ std::string RocksEncryption::rewrite_table(const rocksdb::LiveFileMetaData& tabl
   const rocksdb::Status status =
       engine_->db()->CompactFiles(options, {table.name}, static_cast<int>(level));
   quarantine.report(status);
+  if (status.IsInvalidArgument() && !is_still_in_its_level(engine_->db(), table)) {
+    return outcome_of(rocksdb::Status::Aborted(), path);
+  }
   return outcome_of(status, path);
 }
 
@@ -185,7 +196,7 @@ std::string RocksEncryption::rewrite_manifest(const std::string& path, uint64_t 
 
 std::string RocksEncryption::outcome_of(const rocksdb::Status& status, const std::string& path) {
   // A compaction is replacing the table, or has already replaced or moved it.
-  const bool overtaken = status.IsAborted() || status.IsInvalidArgument();
+  const bool overtaken = status.IsAborted();
   if (status.ok() || overtaken) last_progress_ = SteadyClock::now();
   if (status.ok()) set_obstacle({});
   if (status.ok() || overtaken || status.IsBusy()) return {};
