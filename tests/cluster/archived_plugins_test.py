@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The plugins that were built when SDK 1.1 was frozen (tests/abi/archive.sh) do their jobs in today's greyd."""
+"""The plugins built when SDK 1.1 and 1.2 were frozen (tests/abi/archive.sh) do their jobs in today's greyd."""
 import json
 import platform
 import shutil
@@ -9,21 +9,22 @@ from pathlib import Path
 
 from access_fixture import PATIENCE_S, AccessCluster
 from harness import SOURCE_DIR, Client, ClusterTest, Ports, Settings, main, make_directory, wait_until
-
-ARCHIVE = Path(SOURCE_DIR, "tests/abi/sdk-1.1")
+from master_key import master_key_file
 
 
 class Archived(ClusterTest):
-    def start(self, count, files, configure, consensus="raft"):
+    def start(self, count, files, configure, consensus="raft", sdk="1.1"):
         """A cluster whose plugins.path has the archived `files`. The caller waits until it is healthy."""
         self.directory = Path(make_directory("archived-"))
         self.addCleanup(shutil.rmtree, self.directory)
         for name in files:
-            Path(shutil.copy(ARCHIVE / name, self.directory)).chmod(0o755)
+            Path(shutil.copy(Path(SOURCE_DIR, f"tests/abi/sdk-{sdk}", name), self.directory)).chmod(0o755)
 
         def with_path(node, sections):
             sections["plugins"] = {"path": [str(self.directory)]}
             configure(node, sections["plugins"])
+            if "key_provider_libcxx.so" in files:
+                sections.setdefault("security", {})["encryption"] = {"key_provider": "old_keys"}
 
         cluster = AccessCluster(count, configure=with_path)
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
@@ -128,6 +129,22 @@ class Archived(ClusterTest):
         self.assertEqual(list(contents), ["claim", "locks/a"])
         self.assertEqual(contents["locks/a"][0], "token:claims")
         self.assertIn("ttl", contents["locks/a"][2], "the key has its lease's TTL")
+        self.assert_stops(node)
+
+    def test_a_key_provider_and_a_protected_api_work_through_a_kill(self):
+        port = Ports.take()
+        cluster = self.start(1, ["key_provider_libcxx.so", "api_gcc.so"], lambda node, plugins: plugins.update(
+            api=["http", "old_api"], options={"old_api": {"address": f"127.0.0.1:{port}"},
+                                              "old_keys": {"source": master_key_file(node.cluster)}}), sdk="1.2")
+        node = cluster.nodes[0]
+        cluster.wait_healthy(PATIENCE_S)
+        self.assertEqual(self.ask(port, "SET greeting hello"), ["OK"])
+        state, = node.document("/v1/encryption")["nodes"]
+        self.assertEqual((state["state"], state["provider"]), ("encrypted", "old_keys"))
+        node.kill()
+        node.start()
+        cluster.wait_healthy(PATIENCE_S)
+        self.assertEqual(self.ask(port, "GET greeting"), ["VALUE hello"])
         self.assert_stops(node)
 
     def test_a_service_serves_requests_and_readiness(self):
