@@ -11,6 +11,9 @@ fi
 if [ -f /etc/grey/backup.env ]; then
   sed -n 's/^REPOSITORY=/The backup repository is kept: /p' /etc/grey/backup.env
 fi
+if [ -f /var/lib/grey/keyring ] || [ -f /etc/grey/master.key ]; then
+  echo "Keep the master key: encrypted data cannot be read without it."
+fi
 if [ -d /etc/grey ]; then
   echo "These files may hold secrets, such as TLS keys or S3 credentials. To delete them: rm -r /etc/grey"
   find /etc/grey/ ! -type d | sort | sed 's/^/  /'

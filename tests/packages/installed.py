@@ -25,7 +25,7 @@ LimitNOFILE=65536
 [Install]
 WantedBy=multi-user.target
 """
-PRIVATE_FILES = "/etc/grey/backup.env /etc/grey/certs/server.key /var/backups/grey/old.snap"
+PRIVATE_FILES = "/etc/grey/backup.env /etc/grey/certs/server.key /etc/grey/master.key /var/backups/grey/old.snap"
 
 
 def main_pid(node: Machine) -> str:
@@ -41,12 +41,33 @@ def write_own_unit(node: Machine) -> None:
     node.check(f"echo '{OWN_UNIT}' >{OWN_UNIT_PATH} && systemctl daemon-reload")
 
 
+def check_key_providers(node: Machine) -> None:
+    """Encrypts a running node with a systemd credential, then rotates with a command, as docs/encryption.md says."""
+    config, key, drop_ins = "/etc/grey/grey.yaml", "/etc/grey/master.key", "/run/systemd/system/greyd.service.d"
+    new_key = f"od -An -tx1 -N32 /dev/urandom | tr -d ' \\n' | install -m 640 /dev/stdin {key}"
+    node.check(f"set -e; greyctl kv put secret marker-value; {new_key}; mkdir -p {drop_ins}; "
+               f"printf '[Service]\\nLoadCredential=master.key:{key}\\n' >{drop_ins}/key.conf; "
+               f"echo 'security: {{encryption: {{key_provider: file}}}}' >>{config}; systemctl daemon-reload")
+    restart(node)
+    node.check("greyctl encryption rewrite && ! grep -r marker-value /var/lib/grey")
+    node.check(f"cmp {key} /run/credentials/greyd.service/master.key && systemctl stop greyd")
+    # Offline commands run as the data directory's owner.
+    node.check(f"chgrp grey {key} && CREDENTIALS_DIRECTORY=/etc/grey greyctl fsck --config {config}")
+
+    node.check(f"set -e; rm -r {drop_ins}; systemctl daemon-reload; sed -i 's/: file/: command/' {config}; "
+               f"echo 'plugins: {{options: {{command: {{command: [cat, {key}]}}}}}}' >>{config}")
+    restart(node)
+    node.check(f"{new_key} -g grey && greyctl encryption rotate")
+    restart(node)
+    assert node.check("greyctl kv get secret") == "marker-value"
+
+
 def check_removal_names_leftovers(node: Machine, command: str) -> None:
     node.check(f"touch {PRIVATE_FILES} && "
                "printf 'REPOSITORY=/srv/repository\\nAWS_SECRET_ACCESS_KEY=unprintable\\n' >/etc/grey/backup.env")
     output = node.check(command)
     for text in ("rm -r /var/lib/grey", "rm -r /var/backups/grey", "/etc/grey/backup.env",
-                 "/etc/grey/certs/server.key", "/srv/repository"):
+                 "/etc/grey/certs/server.key", "/srv/repository", "Keep the master key"):
         assert text in output, f"the removal does not mention {text}:\n{output}"
     assert "unprintable" not in output, output
     node.check(f"ls /var/lib/grey/FORMAT && rm {PRIVATE_FILES}")

@@ -175,6 +175,9 @@ class Life(unittest.TestCase):
         self.check_node(self.property("MainPID"))
         self.assertNotIn("WARNING", self.install(built.NEXT_VERSION))
 
+    def test_9_the_unit_supports_both_key_providers(self):
+        installed.check_key_providers(self.node)
+
 
 class Rpm(unittest.TestCase):
     """The .rpm brings what Debian's packages would, and does the same at each step."""
