@@ -16,6 +16,7 @@ sys.path[:0] = [str(TREE / "tests/cluster"), str(TREE / "tests/backups")]
 from backup_fixture import isolated_environment  # noqa: E402
 from certificates import Authority, ClientTls  # noqa: E402
 from harness import Client, ClusterTest, Node, Ports, Settings, main, make_directory, wait_until  # noqa: E402
+from master_key import master_key_file  # noqa: E402
 from s3_server import S3Server, find_rclone  # noqa: E402
 from workload import check_kept, replica_differences  # noqa: E402
 
@@ -116,11 +117,14 @@ class Systems(ReleaseTest):
             cluster = self.make_cluster(3, {**SMALL, "engine: rocksdb": f"engine: {engine}"},
                                         greyd=root.program("greyd"))
             for node in cluster.nodes:
-                self.configure(node)
+                self.configure(node, encrypts=engine == "rocksdb")
             cluster.start().wait_healthy(LIMIT_S)
             first, second, third = cluster.nodes
             self.write(first, EXPECTED)
             self.use_other_apis(second)
+            if engine == "rocksdb":
+                self.greyctl(root, first, "encryption", "rotate")
+                self.assertIn("All data is encrypted", self.greyctl(root, first, "encryption", "rewrite"))
             first.kill()
             first.start()
             cluster.wait_healthy(LIMIT_S)
@@ -128,15 +132,19 @@ class Systems(ReleaseTest):
             self.undo_a_delete_from_s3(root, third, root.outside(ca_store))
             self.assertEqual([node.stop(LIMIT_S) for node in cluster.nodes], [0, 0, 0])
 
-    def configure(self, node):
+    def configure(self, node, encrypts):
         pair = self.authority.issue(node.id)
         node.tls = ClientTls(self.authority.file, f"{node.id}.grey.internal", self.client)
         node.ports = {name: Ports.take() for name in ("resp", "etcd", "lines")}
         tls = {"enabled": True, "cert_file": pair.certificate, "key_file": pair.key, "ca_file": self.authority.file}
         plugins = {"api": ["http", *node.ports],
                    "options": {name: {"address": f"127.0.0.1:{port}"} for name, port in node.ports.items()}}
+        security = {"tls": tls}
+        if encrypts:
+            security["encryption"] = {"key_provider": "file"}
+            plugins["options"]["file"] = {"path": master_key_file(node.cluster)}
         text = node.cluster.config_of(node).replace("- 127.0.0.1:", "- localhost:")
-        Path(node.config_file).write_text(f"{text}security: {json.dumps({'tls': tls})}\n"
+        Path(node.config_file).write_text(f"{text}security: {json.dumps(security)}\n"
                                           f"plugins: {json.dumps(plugins)}\n")
 
     def ask(self, node, api, request):

@@ -7,7 +7,7 @@ arch=arm64 work=$PWD/build/dist-arm64
 # shellcheck source=packaging/release/toolchain.sh
 . packaging/release/toolchain.sh
 
-[ $# -gt 0 ] || set -- common_test backup_test raft_core_test consensus_raft_log_test service_kv_{shard,keyspace}_test
+[ $# -gt 0 ] || set -- {common,cipher,backup}_test raft_core_test consensus_raft_log_test service_kv_{shard,keyspace}_test
 # CMake requires SQLite for the storage template, which is not built here.
 packaging/build.sh --preset portable -B "$work/grey" "${toolchain_options[@]}" -DGREY_BUILD_TESTS=ON \
   -DSQLite3_INCLUDE_DIR=/usr/include -DSQLite3_LIBRARY=sqlite3 "$@"

@@ -146,6 +146,7 @@ class Debian12(unittest.TestCase):
         node.check(installed.CONFIGURE)
         installed.restart(node)
         node.check("greyctl kv put key value && systemctl reload greyd && systemctl start grey-backup")
+        installed.check_key_providers(node)
         installed.check_removal_names_leftovers(node, f"dpkg --purge {SERVER}")
 
     def boot_with_previous_release(self):

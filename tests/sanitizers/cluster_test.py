@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A real cluster for sanitizer builds: four event loops per node, TLS, HTTP and Redis load, snapshots, membership
 changes, a backup, verify and a crash. A sanitizer report in any log fails the test.
+With RocksDB, the nodes encrypt their data, and rotate their keys under load.
 
   cluster_test.py --build-dir build/tsan
 """
@@ -15,6 +16,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(os.path.dirname(HERE), "cluster"))
 from certificates import Authority, ClientTls  # noqa: E402
 from harness import ClusterTest, Node, Ports, Settings, main, make_directory, wait_until  # noqa: E402
+from master_key import master_key_file  # noqa: E402
 from workload import InsertLoad, ListLoad, check_kept  # noqa: E402
 
 SHARDS = 8
@@ -42,15 +44,18 @@ class SanitizedCluster(ClusterTest):
         self.authority = Authority(os.path.join(directory, "ca"))
         self.client = self.authority.issue("client", "client")
 
-    def configure(self, node):
+    def configure(self, node, encrypts):
         certs = f"{node.data_dir}-certs"
         os.mkdir(certs)
         self.authority.issue(node.id).install(certs)
         node.redis_port = Ports.take()
         node.tls = ClientTls(self.authority.file, f"{node.id}.grey.internal", self.client)
         text = node.cluster.config_of(node).split("\nruntime:")[0]
-        pathlib.Path(node.config_file).write_text(
-            text + OPTIONS.format(certs=certs, ca=self.authority.file, redis_port=node.redis_port))
+        options = OPTIONS.format(certs=certs, ca=self.authority.file, redis_port=node.redis_port)
+        if encrypts:
+            options = options.replace("security:\n", "security:\n  encryption: {key_provider: file}\n")
+            options += f"    file: {{path: {master_key_file(node.cluster)}}}\n"
+        pathlib.Path(node.config_file).write_text(text + options)
 
     def run_tool(self, *command, **environment):
         done = subprocess.run(command, capture_output=True, text=True, timeout=2 * LIMIT_S, check=False,
@@ -79,7 +84,7 @@ class SanitizedCluster(ClusterTest):
         first, second, third = founders = list(cluster.nodes)
         fourth = Node(cluster, 3)
         for node in founders + [fourth]:
-            self.configure(node)
+            self.configure(node, encrypts=engine == "rocksdb")
         cluster.start().wait_healthy(LIMIT_S)
         self.truncate_logs(first)
         with InsertLoad([first, second], "insert", pace_s=0.1, shards=SHARDS) as load, ListLoad([second], clients=1):
@@ -96,6 +101,9 @@ class SanitizedCluster(ClusterTest):
             first.start()
             cluster.wait_healthy(LIMIT_S, members)
             self.greyctl(second, "cluster", "rotate-gossip-key")
+            if engine == "rocksdb":
+                self.greyctl(second, "encryption", "rotate")
+                self.greyctl(fourth, "encryption", "rewrite")
             self.greyctl(first, "cluster", "verify")
         self.assertEqual(check_kept(load.expected(), members, load.prefix), [])
         statuses = [node.stop(LIMIT_S) for node in members]
