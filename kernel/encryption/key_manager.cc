@@ -52,7 +52,7 @@ KeyError KeyManager::fetch() {
 grey::Status KeyManager::fetch_masters(std::string* error) {
   MasterKeyList list;
   grey::ErrorText text = grey::empty_error_text();
-  const auto began = std::chrono::steady_clock::now();
+  const uint64_t began_ns = parts_.clock->monotonic_ns();
   grey::Status status = parts_.provider->fetch_keys(&list, &text);
   text.text[sizeof(text.text) - 1] = '\0';
   if (status.ok() && (list.keys.empty() || list.keys.size() > grey::kMaxMasterKeys)) {
@@ -62,7 +62,7 @@ grey::Status KeyManager::fetch_masters(std::string* error) {
   }
   if (status.ok()) {
     masters_ = std::move(list.keys);
-    fetch_time_ = std::chrono::steady_clock::now() - began;
+    fetch_time_ = std::chrono::nanoseconds(parts_.clock->monotonic_ns() - began_ns);
   } else {
     *error = "cannot get the master key from the key provider \"" + parts_.provider_name +
              "\": " + (text.text[0] != '\0' ? std::string(text.text) : grey::describe(status));
