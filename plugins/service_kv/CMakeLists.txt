@@ -52,7 +52,7 @@ set(shard_tests ${tests})
 list(FILTER shard_tests INCLUDE REGEX "^(hot|layout|shard|txn)/")
 list(REMOVE_ITEM tests ${shard_tests})
 grey_add_test(service_kv_shard_test SOURCES ${shard_tests} LIBRARIES service_kv_testing LABELS unit quick)
-grey_add_test(service_kv_keyspace_test SOURCES ${keyspace_tests} LIBRARIES service_kv_testing LABELS unit quick)
+grey_add_test(service_kv_keyspace_test SOURCES ${keyspace_tests} LIBRARIES service_kv_testing LABELS unit)
 grey_add_test(service_kv_test SOURCES ${tests} LIBRARIES service_kv_testing)
 # The fixture abandons the memory of the nodes that it kills.
 set_tests_properties(service_kv_shard_test service_kv_keyspace_test service_kv_test

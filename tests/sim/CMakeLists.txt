@@ -307,5 +307,4 @@ endforeach()
 grey_add_sim_test(sim_quick_keyspace greysim --seeds 12..14 --nodes both --target kv --clients combined
   --require-mark "keyspace: history is compacted by size" --require-mark "keyspace: a write is repeated")
 grey_test_needs(sim_quick_keyspace api_resp)
-grey_label_tests(quick sim_smoke sim_smoke_kv sim_smoke_careless sim_smoke_recovery sim_smoke_tls
-                 sim_quick_txn sim_quick_watch sim_quick_keyspace sim_traffic)
+grey_label_tests(quick sim_smoke sim_smoke_kv sim_quick_txn sim_quick_watch sim_quick_keyspace sim_traffic)

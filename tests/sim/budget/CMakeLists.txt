@@ -7,4 +7,3 @@ target_link_libraries(greysim_budget PRIVATE ${GREY_SIM_LIBRARIES})
 grey_add_sim_test(sim_budget ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_budgets.py
   $<TARGET_FILE:greysim_budget>)
 grey_test_needs(sim_budget greysim_budget)
-grey_label_tests(quick sim_budget)
