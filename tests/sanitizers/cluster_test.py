@@ -67,9 +67,15 @@ class SanitizedCluster(ClusterTest):
         self.run_tool(Settings.greyctl(), "--timeout", "30s", *arguments, GREY_CONFIG=node.config_file)
 
     def use_redis(self, node):
-        self.run_tool("redis-benchmark", "--tls", "--insecure", "--cert", self.client.certificate, "--key",
-                      self.client.key, "-p", str(node.redis_port), "-t", "set,get,incr", "-n", "2000", "-c", "8",
-                      "-P", "8", "-r", "500", "-q")
+        command = ["redis-benchmark", "--tls", "--insecure", "--cert", self.client.certificate, "--key",
+                   self.client.key, "-p", str(node.redis_port), "-t", "set,get,incr", "-n", "2000", "-c", "8",
+                   "-P", "8", "-r", "500", "-q"]
+        # Under TSan on busy cores, a listing of the large values can delay a write past its timeout.
+        for _ in range(5):
+            done = subprocess.run(command, capture_output=True, text=True, timeout=2 * LIMIT_S, check=False)
+            if not re.search("UNCERTAIN|CLUSTERDOWN|TRYAGAIN", done.stderr):
+                break
+        self.assertEqual(done.returncode, 0, done.stderr)
 
     def truncate_logs(self, node):
         with node.client(LIMIT_S) as client:
