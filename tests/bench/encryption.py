@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Measures the CPU time of three nodes per get and put, with and without encryption at rest.
 
-The clusters take turns, and each figure is the median of its rounds. In "memory", the data fits in the block cache.
+The clusters get the same requests simultaneously, because a machine's speed drifts by more than encryption costs.
+The figures include flushes and compactions. In "memory", the data fits in the block cache.
 In "disk", that cache is small, and the tables are continually dropped from the page cache.
 """
 import argparse
@@ -12,11 +13,12 @@ import sys
 import tempfile
 import threading
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 from clusters import NODES, BenchError
-from scale_cluster import Figures, ScaleCluster, alternate, progress
+from scale_cluster import Figures, ScaleCluster, progress
 
 PHASES = ("memory", "disk")
 EVICTION_INTERVAL_S = 0.05
@@ -59,14 +61,26 @@ def evicting(directory: Path) -> Iterator[None]:
         thread.join()
 
 
-def print_rows(title: str, results: dict[str, Figures]) -> None:
-    for name, figures in results.items():
+def cost_per_request(cluster: ScaleCluster, operation: str, requests: int) -> Figures:
+    before = cluster.usage()
+    # All requests are due within a second, so the client sends exactly these, as fast as it can.
+    result = cluster.bench(operation, "--rate", requests, "--seconds", 1, "--timeout", 3600, "--seed", 1)
+    if result["errors"]:
+        raise BenchError(f"{result['errors']} requests failed")
+    cluster.wait_idle()
+    return {name: (value - before[name]) / requests for name, value in cluster.usage().items()}
+
+
+def compare(clusters: dict[str, ScaleCluster], operation: str, phase: str, requests: int) -> None:
+    with ThreadPoolExecutor(len(clusters)) as pool:
+        runs = {name: pool.submit(cost_per_request, cluster, operation, requests) for name, cluster in clusters.items()}
+    for name, run in runs.items():
+        cost, change = run.result(), ""
         reference = {"on": "off", "off": "baseline"}.get(name, "")
-        change = ""
-        if reference in results:
-            change = f" ({figures['cpu_us'] / results[reference]['cpu_us'] - 1:+.1%} against {reference})"
-        print(f"{title}, {name}: {figures['cpu_us']:.1f} us of CPU{change}, {figures['per_s']:,.0f}/s, "
-              f"{figures['disk_kb']:.2f} kB from disk per request, {figures['errors']} errors", flush=True)
+        if reference in runs:
+            change = f" ({cost['cpu_s'] / runs[reference].result()['cpu_s'] - 1:+.1%} against {reference})"
+        print(f"{operation}, {phase}, {name}: {cost['cpu_s'] * 1e6:.1f} us of CPU{change}, "
+              f"{cost['disk_read_bytes'] / 1000:.2f} kB from disk per request", flush=True)
 
 
 def measure(options: argparse.Namespace, directory: Path) -> None:
@@ -96,7 +110,7 @@ def measure(options: argparse.Namespace, directory: Path) -> None:
                 if phase == "disk":
                     phase_stack.enter_context(evicting(directory))
                 for operation in ("get", "put"):
-                    print_rows(f"{operation}, {phase}", alternate(clusters, operation, options.rounds))
+                    compare(clusters, operation, phase, options.requests)
 
 
 def absolute(path: str) -> str:
@@ -109,7 +123,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--data", type=absolute, default="/var/tmp", help="on a real disk (default: /var/tmp)")
     parser.add_argument("--keys", type=int, default=500_000, help="with 64-byte values (default: 500000)")
     parser.add_argument("--small-cache", default="4MiB", help="block_cache in the disk phase (default: 4MiB)")
-    parser.add_argument("--rounds", type=int, default=5, help="of 2 s for each figure (default: 5)")
+    parser.add_argument("--requests", type=int, default=200_000, help="for each figure (default: 200000)")
     parser.add_argument("--build-dir", type=absolute,
                         default=str(Path(__file__).resolve().parents[2] / "build/release"))
     parser.add_argument("--baseline", type=absolute, metavar="BUILD_DIR",
@@ -117,8 +131,8 @@ def parse_arguments() -> argparse.Namespace:
     options = parser.parse_args()
     if unknown := set(options.phases) - set(PHASES):
         parser.error(f"unknown phase {unknown.pop()}; choose from {', '.join(PHASES)}")
-    if min(options.keys, options.rounds) <= 0:
-        parser.error("--keys and --rounds must be positive")
+    if min(options.keys, options.requests) <= 0:
+        parser.error("--keys and --requests must be positive")
     for build, program in ((options.build_dir, "grey_bench"), (options.baseline, "greyd")):
         if build and not Path(build, "bin", program).exists():
             parser.error(f"no bin/{program} in {build}")
