@@ -16,7 +16,7 @@ sys.path[:0] = [str(TREE / "tests/cluster"), str(TREE / "tests/backups")]
 from backup_fixture import isolated_environment  # noqa: E402
 from certificates import Authority, ClientTls  # noqa: E402
 from harness import Client, ClusterTest, Node, Ports, Settings, main, make_directory, wait_until  # noqa: E402
-from master_key import master_key_file  # noqa: E402
+from master_key import enable_encryption  # noqa: E402
 from s3_server import S3Server, find_rclone  # noqa: E402
 from workload import check_kept, replica_differences  # noqa: E402
 
@@ -141,8 +141,7 @@ class Systems(ReleaseTest):
                    "options": {name: {"address": f"127.0.0.1:{port}"} for name, port in node.ports.items()}}
         security = {"tls": tls}
         if encrypts:
-            security["encryption"] = {"key_provider": "file"}
-            plugins["options"]["file"] = {"path": master_key_file(node.cluster)}
+            enable_encryption(node, {"security": security, "plugins": plugins})
         text = node.cluster.config_of(node).replace("- 127.0.0.1:", "- localhost:")
         Path(node.config_file).write_text(f"{text}security: {json.dumps(security)}\n"
                                           f"plugins: {json.dumps(plugins)}\n")
