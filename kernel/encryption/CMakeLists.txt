@@ -1,5 +1,6 @@
 add_library(greyd_encryption STATIC
   data_key_set.cc
+  key_fingerprints.cc
   key_manager.cc
   key_ring.cc
   node_encryption.cc

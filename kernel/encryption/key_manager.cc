@@ -62,6 +62,7 @@ grey::Status KeyManager::fetch_masters(std::string* error) {
   }
   if (status.ok()) {
     masters_ = std::move(list.keys);
+    is_first_key_confirmed_ = masters_.front().fingerprint() == ring_.master_fingerprint;
     fetch_time_ = std::chrono::nanoseconds(parts_.clock->monotonic_ns() - began_ns);
   } else {
     *error = "cannot get the master key from the key provider \"" + parts_.provider_name +
@@ -70,8 +71,23 @@ grey::Status KeyManager::fetch_masters(std::string* error) {
   return status;
 }
 
-KeyError KeyManager::check() const {
-  return read_stored_ring(parts_.data_dir, masters_).error;
+KeyError KeyManager::confirm_first_key() {
+  if (is_first_key_confirmed_) return {};
+  const uint64_t first = masters_.front().fingerprint();
+  if (KeyError error = fetch()) return error;
+  const uint64_t second = masters_.front().fingerprint();
+  is_first_key_confirmed_ = first == second;
+  if (is_first_key_confirmed_) return {};
+  return {KeyError::Cause::transient,
+          "the key provider \"" + parts_.provider_name +
+              "\" returned different master keys on two calls (" + fingerprint_text(first) +
+              ", then " + fingerprint_text(second) + "): make it return a stored key",
+          /*is_malformed=*/true};
+}
+
+KeyError KeyManager::check() {
+  const StoredRing stored = read_stored_ring(parts_.data_dir, masters_);
+  return stored.encrypted ? stored.error : confirm_first_key();
 }
 
 KeyError KeyManager::load() {
@@ -169,10 +185,15 @@ std::string KeyManager::mark_format() {
                       kSmallFileMode);
 }
 
-std::string KeyManager::write_next_generation() {
+std::string KeyManager::next_generation_problem() {
   if (ring_.generation() >= kMaxDataKeys) {
     return "the key ring is full: empty the data directory and let the node rejoin its cluster";
   }
+  return confirm_first_key().message;
+}
+
+std::string KeyManager::write_next_generation() {
+  if (std::string problem = next_generation_problem(); !problem.empty()) return problem;
   ring_.add_random_key();
   ring_.rotated_at_ms = parts_.clock->wall_ms();
   ring_.master_fingerprint = masters_.front().fingerprint();
@@ -231,7 +252,7 @@ grey::Status KeyManager::rotate_keys(bool dry_run, grey::KeyState* out, grey::Er
 
 grey::Status KeyManager::rotate(bool dry_run, grey::KeyState* out, std::string* error) {
   if (const grey::Status status = fetch_masters(error); !status.ok()) return status;
-  if (!dry_run) *error = write_next_generation();
+  *error = dry_run ? next_generation_problem() : write_next_generation();
   if (!error->empty()) {
     *error += "; keep both the old and the new master key until a rotation succeeds";
     return grey::make_status(grey::StatusCode::io_error, "cannot write the key ring");

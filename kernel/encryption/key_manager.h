@@ -26,7 +26,7 @@ struct KeyManagerParts {
 };
 
 struct RestartCheck {
-  std::string problem = {};             // why the node could not decrypt its data after a restart
+  std::string problem = {};             // why the node would be unable to restart
   std::string pending_master_key = {};  // the provider's first key's fingerprint, if not in use
 };
 
@@ -39,8 +39,9 @@ class KeyManager {
   explicit KeyManager(KeyManagerParts parts);
 
   KeyError fetch();
-  // Whether the fetched keys open the directory. Changes nothing, and needs no lock.
-  KeyError check() const;
+  // Whether the fetched keys open the directory, or can encrypt a plaintext one. Writes nothing,
+  // and needs no lock.
+  KeyError check();
 
   // Opens and heals the ring, or enables encryption if the directory, which must have a valid
   // FORMAT, is plaintext. Rotates if the master key has changed. A failed write is an error only
@@ -73,6 +74,9 @@ class KeyManager {
  private:
   grey::Status fetch_masters(std::string* error);
   grey::Status rotate(bool dry_run, grey::KeyState* out, std::string* error);
+  // Fetches again, because a key that the provider never repeats would lock the ring permanently.
+  KeyError confirm_first_key();
+  std::string next_generation_problem();
   std::string write_next_generation();
   std::string mark_format();
   void activate(const KeyRing& ring);
@@ -84,6 +88,7 @@ class KeyManager {
   StoredRing stored_;  // as load() found it
 
   std::vector<SecretKey> masters_;  // a running node erases them after each use
+  bool is_first_key_confirmed_ = false;
   KeyRing ring_;  // includes the keys of failed rotations, which one copy may have
 
   std::atomic<std::chrono::nanoseconds> fetch_time_{std::chrono::nanoseconds::zero()};

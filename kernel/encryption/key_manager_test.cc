@@ -293,6 +293,21 @@ TEST_F(KeyManagerTest, ADryRunAndAFailedFetchChangeNothing) {
   EXPECT_TRUE(files() == before);
 }
 
+TEST_F(KeyManagerTest, NeverUsesAKeyThatTheProviderDoesNotRepeat) {
+  char next = 'b';
+  const auto generate = [&] { provider_.names[0] = next++; };
+  provider_.during_fetch = generate;
+  expect_refusal("?", KeyError::Cause::transient, "different master keys");
+  provider_.during_fetch = nullptr;
+  expect_healthy_start("a");
+  const auto before = files();
+  provider_.during_fetch = generate;
+  EXPECT_FALSE(rotate("?a").ok());
+  EXPECT_FALSE(keys_->rotate_keys(true, &state_, &error_).ok());
+  EXPECT_EQ(restart("?a").message, "");
+  EXPECT_TRUE(files() == before);
+}
+
 TEST_F(KeyManagerTest, ARestartCheckNeedsOneCopyWithTheActiveKey) {
   expect_healthy_start("a");
   const std::string outdated = dir_.read(kKeyRingName);
@@ -324,8 +339,9 @@ TEST_F(KeyManagerTest, TheMonitorLimitsRequestedChecks) {
   int fetches = 0;
   provider_.during_fetch = [&] { ++fetches; };
   NoticeBoard notices;
-  KeyMonitor monitor(keys_.get(), &log_,
-                     {.min_interval = std::chrono::hours(1), .wait = std::chrono::minutes(1)});
+  KeyMonitor monitor(
+      keys_.get(), &log_,
+      {.min_interval = std::chrono::hours(1), .burst = 2, .wait = std::chrono::minutes(1)});
   monitor.start(&notices);
   EXPECT_TRUE(monitor.check_keys(0, &state_, &error_).ok());
   EXPECT_EQ(fetches, 0);
@@ -334,7 +350,7 @@ TEST_F(KeyManagerTest, TheMonitorLimitsRequestedChecks) {
     EXPECT_EQ(state_.master_key, fingerprint_of('b'));
   }
   EXPECT_TRUE(monitor.stop());
-  EXPECT_EQ(fetches, 1);
+  EXPECT_EQ(fetches, 2);
 }
 
 TEST_F(KeyManagerTest, TheMonitorAllowsForASlowProvider) {
@@ -347,7 +363,9 @@ TEST_F(KeyManagerTest, TheMonitorAllowsForASlowProvider) {
   KeyMonitor monitor(keys_.get(), &log_, {.wait = {}, .overdue = {}});
   monitor.start(&notices);
   const auto began = std::chrono::steady_clock::now();
-  while (monitor.check_keys(1, &state_, &error_).ok()) std::this_thread::yield();
+  while (monitor.check_keys(1, &state_, &error_).code == grey::StatusCode::would_block) {
+    std::this_thread::yield();
+  }
   EXPECT_GE(std::chrono::steady_clock::now() - began, 2 * kUsualTime);
   EXPECT_THAT(error_.text, HasSubstr("has not responded"));
   response.set_value();

@@ -1,5 +1,6 @@
 #include "encryption/key_monitor.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <string>
 #include <utility>
@@ -15,8 +16,8 @@ namespace {
 // The remedy comes first, because a long cause may be truncated.
 std::string restart_warning(const RestartCheck& result) {
   if (result.problem.empty()) return {};
-  return "do not restart this node: it could not decrypt its data. Make the old or a new master "
-         "key available, then run greyctl encryption rotate. Cause: " +
+  return "do not restart this node: it would be unable to decrypt its data. Make the old or a new "
+         "master key available, then run greyctl encryption rotate. Cause: " +
          result.problem;
 }
 
@@ -36,7 +37,10 @@ grey::KeyState key_state_of(KeyManager* keys) {
 }  // namespace
 
 KeyMonitor::KeyMonitor(KeyManager* keys, grey::Log* log, KeyCheckTimes times)
-    : keys_(keys), log_(log), times_(times) {}
+    : keys_(keys),
+      log_(log),
+      times_(times),
+      is_cheap_(std::string(key_state_of(keys).provider) == "file") {}
 
 KeyMonitor::~KeyMonitor() {
   stop();
@@ -58,11 +62,9 @@ bool KeyMonitor::stop() {
 }
 
 void KeyMonitor::run() {
-  // Any other provider may call a service that charges for each request.
-  const bool is_cheap = std::string(key_state_of(keys_).provider) == "file";
   std::unique_lock lock(mutex_);
   while (true) {
-    const auto period = is_cheap || !result_.problem.empty() ? times_.short_period : times_.period;
+    const auto period = is_cheap_ || !result_.problem.empty() ? times_.short_period : times_.period;
     changed_.wait_for(lock, period, [this] { return checking_ || !notices_; });
     if (!notices_) break;
     if (!std::exchange(checking_, true)) check_began_ = Clock::now();
@@ -79,25 +81,38 @@ void KeyMonitor::check() {
   const RestartCheck result = keys_->check_restart();
   const std::lock_guard lock(mutex_);
   publish(result);
-  fresh_until_ = Clock::now() + times_.min_interval;
+  if (std::exchange(is_awaited_, false)) retained_until_ = Clock::now() + times_.retention;
   checking_ = false;
   changed_.notify_all();
 }
 
-RestartCheck KeyMonitor::latest_result(bool refresh) {
+bool KeyMonitor::admit_requested_check() {
+  const auto now = Clock::now();
+  if (now < retained_until_) return false;
+  if (is_cheap_) return true;
+  const auto restored_at = std::max(burst_restored_at_, now) + times_.min_interval;
+  if (restored_at > now + times_.burst * times_.min_interval) return false;
+  burst_restored_at_ = restored_at;
+  return true;
+}
+
+std::optional<RestartCheck> KeyMonitor::latest_result(bool refresh) {
   std::unique_lock lock(mutex_);
-  if (refresh && notices_ && !checking_ && Clock::now() >= fresh_until_) {
+  if (refresh && notices_ && !checking_ && admit_requested_check()) {
     checking_ = true;
     check_began_ = Clock::now();
     changed_.notify_all();
   }
   changed_.wait_until(lock, check_began_ + times_.wait, [this] { return !checking_; });
-  // Twice, because the check may have waited for a rotation.
-  const auto deadline = check_began_ + 2 * keys_->fetch_time() + times_.overdue;
+  // The check may have waited for a rotation, which fetches twice.
+  const auto deadline = check_began_ + 3 * keys_->fetch_time() + times_.overdue;
   if (checking_ && result_.problem.empty() && Clock::now() >= deadline) {
     publish({.problem = "the key provider has not responded"});
   }
-  return result_;
+  if (!refresh || !checking_) return result_;
+  is_awaited_ = true;
+  // A problem stands until a check clears it, but an earlier success proves nothing.
+  return result_.problem.empty() ? std::nullopt : std::optional(result_);
 }
 
 void KeyMonitor::publish(const RestartCheck& result) {
@@ -125,13 +140,18 @@ grey::Status KeyMonitor::rotate_keys(uint32_t dry_run, grey::KeyState* out,
   const grey::Status status = keys_->rotate_keys(dry_run != 0, out, error);
   const std::lock_guard lock(mutex_);
   if (status.ok() && dry_run == 0) publish({});
-  fresh_until_ = {};
+  retained_until_ = burst_restored_at_ = {};
   return status;
 }
 
 grey::Status KeyMonitor::check_keys(uint32_t refresh, grey::KeyState* out,
                                     grey::ErrorText* error) noexcept {
-  const RestartCheck result = latest_result(refresh != 0);
+  const std::optional<RestartCheck> latest = latest_result(refresh != 0);
+  if (!latest) {
+    grey::set_error(error, "the key check is still waiting for the key provider");
+    return grey::make_status(grey::StatusCode::would_block);
+  }
+  const RestartCheck& result = *latest;
   if (!result.problem.empty()) {
     grey::set_error(error, restart_warning(result));
     return grey::make_status(grey::StatusCode::failed_precondition, "the node could not restart");

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <optional>
 #include <thread>
 
 #include "encryption/key_manager.h"
@@ -16,9 +17,11 @@ struct KeyCheckTimes {
 
   Duration period = std::chrono::minutes(5);
   Duration short_period = std::chrono::seconds(30);  // for a key file, and after a failure
-  Duration min_interval = std::chrono::seconds(10);  // before a requested check
-  Duration wait = std::chrono::seconds(1);           // for a check in progress
-  Duration overdue = std::chrono::seconds(10);       // beyond the provider's usual time: a problem
+  Duration min_interval = std::chrono::seconds(10);  // between requested checks, after a burst
+  int burst = 6;
+  Duration wait = std::chrono::seconds(1);       // for a check in progress
+  Duration overdue = std::chrono::seconds(10);   // beyond the provider's usual time: a problem
+  Duration retention = std::chrono::seconds(2);  // of a result for which a caller will ask again
 };
 
 // Checks on its own thread that a running node could start again, and publishes the result as a
@@ -39,6 +42,7 @@ class KeyMonitor final : public Borrowed<grey::KeyRotation> {
   void key_state(grey::KeyState* out) noexcept override { keys_->key_state(out); }
   grey::Status rotate_keys(uint32_t dry_run, grey::KeyState* out,
                            grey::ErrorText* error) noexcept override;
+  // `would_block`: the check that `refresh` asks for is still in progress.
   grey::Status check_keys(uint32_t refresh, grey::KeyState* out,
                           grey::ErrorText* error) noexcept override;
 
@@ -47,12 +51,15 @@ class KeyMonitor final : public Borrowed<grey::KeyRotation> {
 
   void run();
   void check();
-  RestartCheck latest_result(bool refresh);
+  bool admit_requested_check();  // with `mutex_` held
+  std::optional<RestartCheck> latest_result(bool refresh);
   void publish(const RestartCheck& result);  // with `mutex_` held
 
   KeyManager* const keys_;
   grey::Log* const log_;
   const KeyCheckTimes times_;
+  // Any provider but a file may call a service that charges for each request.
+  const bool is_cheap_;
   std::mutex provider_mutex_;  // locked before `mutex_`
 
   std::mutex mutex_;  // guards the rest
@@ -60,7 +67,9 @@ class KeyMonitor final : public Borrowed<grey::KeyRotation> {
   grey::Notices* notices_ = nullptr;  // null unless the monitor is running
   bool checking_ = false;
   Clock::time_point check_began_;
-  Clock::time_point fresh_until_;
+  bool is_awaited_ = false;  // a caller has left without the result of the check in progress
+  Clock::time_point retained_until_;
+  Clock::time_point burst_restored_at_;
   RestartCheck result_;
   std::thread thread_;
 };

@@ -79,6 +79,8 @@ json::object node_entry(const NodeEncryptionState& state) {
   out["rewriting"] = state.rewriting;
   if (!state.key_problem.empty()) out["key_problem"] = to_utf8(state.key_problem);
   if (!state.pending_master_key.empty()) out["pending_master_key"] = state.pending_master_key;
+  if (state.is_key_check_pending) out["key_check_pending"] = true;
+  if (state.has_systemd_credentials) out["systemd_credentials"] = true;
   if (!is_measured) return out;
   const bool is_rewritten = state.plaintext_bytes == 0 && state.old_key_bytes == 0;
   out["state"] = is_rewritten && state.keys.quarantine_bytes == 0 ? "encrypted" : "partial";

@@ -1,5 +1,6 @@
 #include "encryption/node_encryption.h"
 
+#include <cstdlib>
 #include <utility>
 
 #include "grey/glue/status.h"
@@ -29,7 +30,11 @@ bool needs_rewrite(const EncryptionUsage& usage) {
 void add_restart_check(KeyRotation* rotation, bool refresh, NodeEncryptionState* state) {
   auto offered = sized<KeyState>();
   auto error = sized<ErrorText>();
-  if (!rotation->check_keys(refresh ? 1 : 0, &offered, &error).ok()) {
+  state->has_systemd_credentials = std::getenv("CREDENTIALS_DIRECTORY") != nullptr;
+  const Status status = rotation->check_keys(refresh ? 1 : 0, &offered, &error);
+  if (status.code == StatusCode::would_block) {
+    state->is_key_check_pending = true;
+  } else if (!status.ok()) {
     state->key_problem = error.text;
   } else if (std::string_view(offered.master_key) != state->keys.master_key) {
     state->pending_master_key = offered.master_key;
@@ -42,7 +47,7 @@ void set_encryption_gauges(Meter* meter, const NodeEncryptionState& state) {
         ->set(static_cast<double>(value));
   };
   set("grey_encryption_keys_unavailable",
-      "1 if this node could not decrypt its data after a restart.", "",
+      "1 if this node would be unable to decrypt its data after a restart.", "",
       state.key_problem.empty() ? 0 : 1);
   if (!state.error.empty()) return;
   const auto set_bytes = [&set](const char* labels, uint64_t bytes) {

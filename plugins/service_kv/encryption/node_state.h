@@ -33,6 +33,8 @@ struct NodeEncryptionState {
   std::string obstacle = {};
   std::string key_problem = {};
   std::string pending_master_key = {};
+  bool is_key_check_pending = false;
+  bool has_systemd_credentials = false;
 };
 
 struct NodeRotation {
