@@ -11,6 +11,7 @@ add_subdirectory(peers)
 add_subdirectory(plugin)
 add_subdirectory(daemon)
 add_subdirectory(encryption)
+add_subdirectory(check)
 add_subdirectory(offline)
 
 # Apart from main.cc, since the manual page is made from it, too.
@@ -19,7 +20,7 @@ target_link_libraries(greyd_command_line PRIVATE Boost::program_options)
 target_include_directories(greyd_command_line PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 
 add_executable(greyd allocator.cc main.cc)
-target_link_libraries(greyd PRIVATE greyd_daemon greyd_offline greyd_command_line)
+target_link_libraries(greyd PRIVATE greyd_check greyd_daemon greyd_offline greyd_command_line)
 target_compile_definitions(greyd PRIVATE GREY_VERSION="${PROJECT_VERSION}")
 # malloc and operator new of the whole process, plugins included: a write allocates some dozen times,
 # and glibc's arenas cost it a sixth of its CPU more. Before libc, so that its malloc is the one that
@@ -38,7 +39,7 @@ install(TARGETS greyd RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT runt
 if(GREY_BUILD_TESTS)
   # The same daemon, one feature level ahead: what the next release will be to this one.
   add_executable(greyd_next allocator.cc main.cc testing/next_levels.cc)
-  target_link_libraries(greyd_next PRIVATE greyd_daemon greyd_offline greyd_command_line)
+  target_link_libraries(greyd_next PRIVATE greyd_check greyd_daemon greyd_offline greyd_command_line)
   target_compile_definitions(greyd_next PRIVATE GREY_VERSION="${PROJECT_VERSION}-next")
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   add_test(NAME greyd_test

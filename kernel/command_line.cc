@@ -14,8 +14,8 @@ constexpr char kArgument[] = "argument";  // what stands without a name; no opti
 constexpr CommandOption kOptions[] = {
     {"config", "FILE", "configuration file"},
     {"check", nullptr,
-     "validate the configuration and its plugins, then exit without changing anything; as root, "
-     "also test the file access of the user grey"},
+     "validate the configuration, load its plugins and try the master key, then exit without "
+     "changing anything; as root, check as the user grey"},
     {"check-plugins", nullptr,
      "run the node and log plugins that block an event loop (for plugin authors)"},
     {"reload", "PID",
@@ -30,6 +30,8 @@ constexpr CommandOption kOptions[] = {
      "restore"},
     {"data-dir", "DIR",
      "data directory for --dev (default: temporary), or for --offline instead of --config"},
+    {"fingerprint", "FILE",
+     "print the fingerprints of the master keys in FILE; used by greyctl encryption fingerprint"},
     {"config-reference", nullptr, "print the configuration reference as Markdown"},
     {"version", nullptr, "print the version and the commit"},
     {"help", nullptr, "print this help"}};
@@ -108,6 +110,7 @@ CommandLine read_command_line(int argc, const char* const* argv) {
   CommandLine command;
   options::options_description known = known_options();  // outlives what is parsed by it
   known.add_options()(kArgument, options::value<std::vector<std::string>>());
+  known.add_options()("probe", "");  // internal: the child process of a reload
   const auto unnamed = options::positional_options_description().add(kArgument, -1);
   options::variables_map given;
   try {
@@ -135,6 +138,12 @@ CommandLine read_command_line(int argc, const char* const* argv) {
   } else if (given.count("reload")) {
     command.error = read_reload_options(given, &command);
     if (command.error.empty()) command.action = Action::reload;
+  } else if (given.count("fingerprint")) {
+    command.key_file = text_of(given, "fingerprint");
+    if (given.size() > 1) command.error = "--fingerprint cannot be combined with other arguments";
+    if (command.error.empty()) command.action = Action::fingerprint;
+  } else if (given.count("probe")) {
+    command.action = Action::probe;
   } else if (given.count("dev")) {
     command.error = read_dev_options(given, &command);
     if (command.error.empty()) command.action = Action::dev;

@@ -15,6 +15,8 @@ struct CommandLine {
     run,
     dev,
     check,
+    probe,
+    fingerprint,
     reload,
     offline,
     help,
@@ -25,6 +27,7 @@ struct CommandLine {
 
   Action action = Action::usage_error;
   std::string config_file;
+  std::string key_file;
   bool check_plugins = false;
   std::string dev_data_dir;  // empty: a temporary directory
   uint16_t dev_port_offset = 0;

@@ -171,7 +171,7 @@ runtime: {{loops: 2}}
                                  "membership swim", "metrics prometheus", "service kv",
                                  "api http"])
         self.assertFalse(os.path.exists(self.data_dir))
-        self.assertFalse(os.path.exists(marker), "code of a plugin has run")
+        self.assertTrue(os.path.exists(marker), "no plugin was loaded")
 
     def test_unknown_keys_are_refused_all_at_once(self):
         config = self.write_config("consensus: {election_timout: 1s}\nfoo: 1")

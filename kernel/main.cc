@@ -11,6 +11,8 @@
 #include <utility>
 
 #include "allocator.h"
+#include "check/probe_child.h"
+#include "check/start_check.h"
 #include "command_line.h"
 #include "commit/commit.h"
 #include "config/config_reference.h"
@@ -22,8 +24,8 @@
 #include "daemon/dev_node.h"
 #include "daemon/reload_socket.h"
 #include "daemon/runtime_sizing.h"
-#include "daemon/service_access.h"
 #include "daemon/shown_settings.h"
+#include "encryption/key_fingerprints.h"
 #include "encryption/key_monitor.h"
 #include "encryption/node_encryption.h"
 #include "host/log_text.h"
@@ -89,36 +91,24 @@ void warn_of_no_break_spaces(const Config& config, std::vector<std::string>* war
 }
 
 // Checks the plugins' options too, which only their descriptors can.
-ConfigResult load_for_reload(const std::string& file, const std::string& plugin_dir) {
-  ConfigResult loaded = load_config(file, process_config_options(plugin_dir));
+ConfigResult load_for_reload(const Config& running, const std::string& plugin_dir,
+                             std::vector<std::string>* warnings) {
+  ConfigResult loaded = load_config(running.source.file, process_config_options(plugin_dir));
   if (!loaded.ok()) return loaded;
   const Registry registry = Registry::scan(loaded.config->plugins.path, ::geteuid());
   const Composition composition = compose(*loaded.config, registry);
   const std::vector<ConfigError> errors =
       composition.ok() ? encryption_conflicts(*loaded.config) : composition.errors;
-  return errors.empty() ? loaded : ConfigResult{std::nullopt, errors};
+  if (!errors.empty()) return {std::nullopt, errors};
+  const StartCheck start = check_start_after_reload(running, *loaded.config, composition.plugins);
+  *warnings = start.warnings;
+  return start.errors.empty() ? loaded : ConfigResult{std::nullopt, start.errors};
 }
 
 // The systemd unit restarts greyd only after the first of these.
 int exit_status_of(const KeyError& error) {
   if (error.cause == KeyError::Cause::transient) return kExitFailure;
   return error.cause == KeyError::Cause::data ? kExitData : kExitConfig;
-}
-
-// An unavailable key is only a warning, since a shell may lack the service's credentials.
-std::vector<ConfigError> check_keys(const Config& config, const std::vector<PluginFile>& plugins,
-                                    std::vector<std::string>* warnings) {
-  if (!find_key_provider(plugins)) return {};
-  LogOptions options;
-  options.level = grey::LogLevel::warning;
-  LogSink log_sink(options);
-  const KeyError error = NodeEncryption(config, plugins, log_sink).fetch_and_check();
-  if (!error) return {};
-  if (error.cause == KeyError::Cause::transient && !error.is_malformed) {
-    warnings->push_back("the master key was not verified: " + error.message);
-    return {};
-  }
-  return {config.source.error_at("security.encryption.key_provider", error.message)};
 }
 
 int run_daemon(DaemonParts parts, KeyManager* keys) {
@@ -211,14 +201,11 @@ int check_and_run(const CommandLine& command, const ConfigResult& loaded,
   const CredentialCheck credentials = check_credentials(config, SystemClock().wall_ms());
   if (!credentials.errors.empty()) return refuse(credentials.errors);
   if (command.action == CommandLine::Action::check) {
-    const size_t other_warnings = composition.warnings.size();
-    const auto key_errors = check_keys(config, composition.plugins, &composition.warnings);
-    if (!key_errors.empty()) return refuse(key_errors);
-    print_composition(command.config_file, config, composition.plugins,
-                      composition.warnings.size() > other_warnings);
-    const std::vector<std::string> access = service_access_warnings(config, composition.plugins);
+    const StartCheck start = check_start(config, composition.plugins);
+    if (!start.errors.empty()) return refuse(start.errors);
+    print_composition(command.config_file, config, composition.plugins, start.is_key_unverified);
     for (const auto* warnings :
-         {&std::as_const(composition.warnings), &credentials.warnings, &access}) {
+         {&std::as_const(composition.warnings), &credentials.warnings, &start.warnings}) {
       for (const std::string& warning : *warnings) std::printf("warning: %s\n", warning.c_str());
     }
     for (const std::string& warning :
@@ -228,9 +215,8 @@ int check_and_run(const CommandLine& command, const ConfigResult& loaded,
     return 0;
   }
   tell_fatal_signals();
-  const ConfigFile file{*loaded.config, [path = command.config_file, plugins = own_plugin_dir()] {
-                          return load_for_reload(path, plugins);
-                        }};
+  const ConfigFile file{*loaded.config,
+                        std::bind_front(load_for_reload, std::cref(config), own_plugin_dir())};
   return run_node(config, registry, composition, descriptors, sizing, command.check_plugins,
                   on_ready, command.action == CommandLine::Action::dev ? nullptr : &file);
 }
@@ -252,6 +238,24 @@ int run_reload(const CommandLine& command) {
   std::istringstream lines(result.message);
   for (std::string line; std::getline(lines, line);) print_error("greyd: " + line);
   return result.ok ? 0 : kExitFailure;
+}
+
+int probe_config_file(const CommandLine& command) {
+  const ConfigResult loaded =
+      load_config(command.config_file, process_config_options(own_plugin_dir()));
+  if (!loaded.ok()) return refuse(loaded.errors);
+  const Registry registry = Registry::scan(loaded.config->plugins.path, ::geteuid());
+  const Composition composition = compose(*loaded.config, registry);
+  if (!composition.ok()) return refuse(composition.errors);
+  run_probe(*loaded.config, composition.plugins, nullptr);
+}
+
+int print_fingerprints(const CommandLine& command) {
+  const KeyFingerprints keys = read_key_fingerprints(command.key_file);
+  for (const std::string& fingerprint : keys.fingerprints) std::puts(fingerprint.c_str());
+  if (keys.error.empty()) return 0;
+  print_error(keys.error);
+  return kExitFailure;
 }
 
 int run_dev(const CommandLine& command) {
@@ -299,6 +303,10 @@ int main(int argc, char** argv) {
       return greyd::run_offline(command.offline, greyd::own_plugin_dir(), GREY_VERSION);
     case greyd::CommandLine::Action::reload:
       return greyd::run_reload(command);
+    case greyd::CommandLine::Action::probe:
+      return greyd::probe_config_file(command);
+    case greyd::CommandLine::Action::fingerprint:
+      return greyd::print_fingerprints(command);
     case greyd::CommandLine::Action::dev:
       return greyd::run_dev(command);
     case greyd::CommandLine::Action::check:

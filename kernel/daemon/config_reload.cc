@@ -119,7 +119,8 @@ ReloadResult ConfigReload::reload() {
     report(grey::LogLevel::info, "nothing to reload: --dev has no configuration file");
     return {true, ""};
   }
-  const ConfigResult loaded = file_->load();
+  std::vector<std::string> load_warnings;
+  const ConfigResult loaded = file_->load(&load_warnings);
   if (!loaded.config) return reject(loaded.errors);
   const Config& config = *loaded.config;
   // Only names are reported, because a plugin's option may be a secret.
@@ -135,6 +136,7 @@ ReloadResult ConfigReload::reload() {
   }
   status_->set_loaded(restart);
   std::string warnings = restart.empty() ? "" : report_warning(restart);
+  for (const std::string& warning : load_warnings) warnings += report_warning(warning);
   const KeyNames ignored = changed_keys(running_, config, TakesEffect::bootstrap);
   if (!ignored.empty()) {
     warnings +=

@@ -17,8 +17,9 @@
 namespace greyd {
 
 struct ConfigFile {
-  Config started_with;                 // before size_runtime()
-  std::function<ConfigResult()> load;  // reads and checks the file again; any thread
+  Config started_with;  // before size_runtime()
+  // Reads and checks the file again. Any thread.
+  std::function<ConfigResult(std::vector<std::string>* warnings)> load;
 };
 
 // Must outlive the workers that it is given. Its arguments must outlive it.
