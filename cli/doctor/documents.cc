@@ -6,6 +6,7 @@
 
 #include "api.h"
 #include "api_failure.h"
+#include "encryption/key_checks.h"
 #include "grey/common/client_identity.h"
 #include "json_view.h"
 
@@ -15,6 +16,7 @@ namespace {
 constexpr double kFactsFeatureLevel = 3;
 constexpr int kFactsAttempts = 4;
 constexpr std::chrono::milliseconds kFactsRetryPause{250};
+constexpr std::chrono::seconds kKeyCheckWait{15};
 
 bool lacks_shard_leaders(const Document& status) {
   const boost::json::value& shards = value_at(status.body, "shards");
@@ -84,6 +86,7 @@ Documents fetch_documents(Api& api) {
       refetch_late_facts(api, source, &documents);
     }
   }
+  encryption::await_key_checks(api, kKeyCheckWait, &documents.encryption.body);
   return documents;
 }
 

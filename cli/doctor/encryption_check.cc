@@ -5,6 +5,7 @@
 #include "doctor/checks.h"
 #include "doctor/node_reports.h"
 #include "doctor/phrases.h"
+#include "encryption/key_checks.h"
 #include "json_view.h"
 
 namespace greyctl::doctor {
@@ -81,6 +82,23 @@ void add_key_problems(const boost::json::array& nodes, CheckResult* result) {
          .command = "greyctl encryption rotate"});
     result->findings.back().nodes = ids;
   }
+}
+
+void add_unverified_keys(const boost::json::array& nodes, CheckResult* result) {
+  Finding credentials{
+      .id = "encryption.credential",
+      .severity = Severity::advice,
+      .cause = "The key check cannot see the source files of the systemd credentials",
+      .remedy = "If the master key is a credential, verify its source file before a restart.",
+      .command = "env CREDENTIALS_DIRECTORY=/etc/grey greyctl config check"};
+  for (const boost::json::value& node : nodes) {
+    if (is_true(node, "key_check_pending")) {
+      result->unknown.push_back(field(node, "id") + ": " + encryption::kKeyCheckPending);
+    }
+    if (is_true(node, "systemd_credentials")) credentials.nodes.push_back(field(node, "id"));
+  }
+  if (!credentials.nodes.empty()) credentials.run_on = credentials.nodes.front();
+  add_if_on_any_node(std::move(credentials), result);
 }
 
 void add_unfinished_rotation(const boost::json::array& nodes, CheckResult* result) {
@@ -165,6 +183,7 @@ std::optional<CheckResult> check_encryption(const Documents& documents) {
   const boost::json::array& nodes = list_at(documents.encryption.body, "nodes");
   if (nodes.empty()) result.unknown = {"the endpoint's release cannot report on encryption"};
   add_key_problems(nodes, &result);
+  add_unverified_keys(nodes, &result);
   add_unencrypted_files(nodes, &result);
   add_unfinished_rotation(nodes, &result);
   add_plaintext_links(documents, &result);

@@ -29,6 +29,8 @@ TEST_F(EncryptedDoctor, PassesOnlyIfEveryNodeIsKnownToBeEncrypted) {
   EXPECT_THAT(checks_with("passed"), Contains("encryption"));
   set_b(R"("state":"unknown", "error":"unreachable")");
   EXPECT_THAT(checks_with("unknown"), ElementsAre("encryption"));
+  set_b(R"("state":"encrypted", "key_check_pending":true)");
+  EXPECT_THAT(checks_with("unknown"), ElementsAre("encryption"));
   set_b(R"("state":"off")");
   EXPECT_THAT(findings(), ElementsAre("warning encryption.node_off b"));
   set_b(R"("state":"partial", "plaintext_bytes":1, "old_key_bytes":1, "quarantine_bytes":1)");

@@ -2,8 +2,9 @@
 
 #include <boost/json.hpp>
 
-#include "encryption/commands.h"
 #include "encryption/rewrite_progress.h"
+#include "encryption/rotation_verdict.h"
+#include "failure.h"
 
 namespace greyctl::encryption {
 namespace {
@@ -55,17 +56,30 @@ TEST(RewriteProgressTest, WaitsALimitedTimeForTheRewriteToEnd) {
   EXPECT_THROW(progress.update(encrypted("true"), kLongestStall / 2), Failure);
 }
 
-TEST(RotationTextTest, ReleasesTheOldKeyOnlyIfNoMemberUsesIt) {
-  const auto with = [](const std::string& other) {
-    return describe_rotation(
-        with_nodes(R"({"master_key":"new", "master_key_changed":true},)" + other));
-  };
-  EXPECT_THAT(with(R"({"master_key":"new"})"), testing::HasSubstr("may now be removed"));
-  EXPECT_THAT(with(R"({"master_key":"old"})"), testing::HasSubstr("Keep the old"));
-  const std::string changed = R"({"master_key":"other", "master_key_changed":true,)";
-  EXPECT_THAT(with(changed + R"("previous_master_key":"new"})"), testing::HasSubstr("Keep the"));
-  EXPECT_THAT(with(changed + R"("previous_master_key":"old"})"), testing::HasSubstr("may now be"));
-  EXPECT_THAT(with(R"({"error":"down"})"), testing::HasSubstr("Keep both"));
+// The removable keys when one member changes from "old" to "new", and another reports `other`.
+std::string verdict_with(const std::string& other, bool is_preview = false) {
+  const auto result = with_nodes(R"({"previous_master_key":"old", "master_key":"new"},)" + other);
+  const RotationVerdict verdict(with_nodes(""), result, is_preview);
+  boost::json::object fields;
+  verdict.add_to(&fields);
+  const std::string removable = boost::json::serialize(fields["removable_master_keys"]);
+  EXPECT_EQ(verdict.text().find("may now be removed") == std::string::npos, removable == "[]");
+  return removable + (verdict.diverges() ? " diverges" : "");
+}
+
+std::string rotated(const std::string& before, const std::string& after) {
+  return R"({"previous_master_key":")" + before + R"(", "master_key":")" + after + R"("})";
+}
+
+TEST(RotationVerdictTest, ReleasesAKeyOnlyIfNoMemberCanNeedIt) {
+  EXPECT_EQ(verdict_with(rotated("old", "new")), R"(["old"])");
+  EXPECT_EQ(verdict_with(rotated("new", "new")), R"(["old"])");
+  EXPECT_EQ(verdict_with(rotated("own", "own")), R"(["old"])");
+  EXPECT_EQ(verdict_with(rotated("old", "own")), R"(["old"] diverges)");
+  EXPECT_EQ(verdict_with(rotated("old", "old")), "[] diverges");
+  EXPECT_EQ(verdict_with(rotated("new", "old")), "[]");
+  EXPECT_EQ(verdict_with(R"({"error":"down"})"), "[]");
+  EXPECT_EQ(verdict_with(rotated("old", "new"), /*is_preview=*/true), "[]");
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "context.h"
 #include "encryption/commands.h"
 #include "encryption/encryption_api.h"
+#include "encryption/key_checks.h"
 #include "encryption/rewrite_progress.h"
 #include "json_view.h"
 #include "snapshot_view.h"
@@ -11,8 +12,11 @@
 namespace greyctl::encryption {
 namespace {
 
+constexpr std::chrono::seconds kStatusKeyCheckWait{5};
+
 int show_status(Context& context) {
-  const boost::json::value status = fetch_status(context.api());
+  boost::json::value status = fetch_status(context.api());
+  await_key_checks(context.api(), kStatusKeyCheckWait, &status);
   const boost::json::array& nodes = array_field(status, "nodes");
   if (context.json()) {
     context.out() << status << '\n';
@@ -36,6 +40,9 @@ int show_status(Context& context) {
     if (!note.empty()) notes += field(node, "id") + ": " + note + "\n";
     if (const std::string problem = field(node, "key_problem"); !problem.empty()) {
       notes += field(node, "id") + ": " + problem + "\n";
+    }
+    if (is_true(node, "key_check_pending")) {
+      notes += field(node, "id") + ": " + kKeyCheckPending + "\n";
     }
     if (const std::string key = field(node, "pending_master_key"); !key.empty()) {
       notes += field(node, "id") + ": a rotation is pending, to master key " + key +

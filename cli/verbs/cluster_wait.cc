@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "context.h"
+#include "doctor/documents.h"
 #include "duration.h"
+#include "encryption/key_checks.h"
 #include "failure.h"
 #include "json_view.h"
 #include "progress_line.h"
@@ -21,8 +23,8 @@ constexpr std::chrono::milliseconds kWaitPause{200};
 constexpr std::chrono::seconds kReplanPause{2};
 
 // "" or what is not so yet. One answer counts, so what it names is true at one moment.
-std::string missing_health(Context& context) {
-  const json::value status = parse_document(context.api().get("/v1/cluster/status"));
+std::string missing_health(Context& context, json::value& status) {
+  status = parse_document(context.api().get("/v1/cluster/status"));
   const json::value members = parse_document(context.api().get("/v1/cluster/members"));
   if (field(status, "state") != "healthy") return "the cluster is " + field(status, "state");
   const auto version = context.flag("running");
@@ -53,11 +55,24 @@ std::string missing_balance(Context& context) {
   return missing_moves(parse_document(context.api().get("/v1/cluster/jobs")));
 }
 
-std::string missing(Context& context) {
-  std::string why = missing_health(context);
-  if (!why.empty() || !context.has("balanced")) return why;
-  why = missing_balance(context);
-  return why.empty() ? missing_health(context) : why;
+// Sets `status` to the cluster's latest status.
+std::string missing(Context& context, steady_clock::time_point until, json::value& status) {
+  std::string why = missing_health(context, status);
+  if (why.empty() && context.has("balanced")) why = missing_balance(context);
+  if (why.empty() && !context.has("no-key-check")) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - steady_clock::now());
+    why = encryption::restart_obstacle(context.api(), left);
+  }
+  return why.empty() ? missing_health(context, status) : why;
+}
+
+// These do not block: they date from the last reload, and the files may have been corrected since.
+void warn_of_failed_reloads(Context& context, const json::value& status) {
+  for (const json::value& finding : doctor::list_at(status, "findings")) {
+    if (!field(finding, "id").ends_with(".reload_failed")) continue;
+    context.err() << "greyctl: warning: " << field(finding, "cause")
+                  << "; run greyctl config check on that node before you restart it\n";
+  }
 }
 
 int cluster_wait(Context& context) {
@@ -69,12 +84,14 @@ int cluster_wait(Context& context) {
   bool told = false;
   while (true) {
     std::string why;
+    json::value status;
     try {
-      why = missing(context);
+      why = missing(context, until, status);
     } catch (const Failure& failure) {
       if (!failure.passes()) throw;
       why = failure.what();
     }
+    if (why.empty()) warn_of_failed_reloads(context, status);
     if (why.empty() && context.json()) context.out() << "{\"healthy\":true}\n";
     if (why.empty()) return kDone;
     if (!told && context.has("timeout") && !context.has(flag)) {
@@ -99,11 +116,14 @@ Command cluster_wait_command() {
       .summary = "Wait until the cluster is healthy and all members are alive",
       .details =
           "Exits 0 once every shard is fully replicated and every member is active and\n"
-          "alive, or 1 on timeout. Use it in scripts instead of sleep.",
+          "alive, or 1 on timeout. Use it in scripts instead of sleep. With encryption at\n"
+          "rest, every member must also have the keys for a restart. It warns of a member\n"
+          "whose last reload failed.",
       .flags = {{.name = "balanced", .value = "", .help = "also wait for shard moves to finish"},
                 {.name = "running",
                  .value = "VERSION",
                  .help = "also wait until all members run VERSION"},
+                {.name = "no-key-check", .value = "", .help = "do not check the encryption keys"},
                 {.name = "wait", .value = "TIME", .help = "maximum wait (default: 10m)"},
                 {.name = "limit", .value = "TIME", .help = "same as --wait"}},
       .examples = {{"greyctl cluster wait", "between the nodes of a rolling upgrade"},

@@ -44,7 +44,8 @@ Command config_check_command() {
           .summary = "Validate a configuration file",
           .details =
               "Runs greyd --config FILE --check, which changes nothing. FILE defaults to\n"
-              "GREY_CONFIG, then /etc/grey/grey.yaml. Exits 0 if the file is valid, 1 if not.",
+              "GREY_CONFIG, then /etc/grey/grey.yaml. Exits 0 if the file is valid, 1 if not.\n"
+              "It loads the plugins and tries the master key; root does so as the user grey.",
           .flags = {},
           .examples = {{"greyctl config check", "check the installed file"},
                        {"greyctl config check ./grey.yaml", "check a file before installing it"}},

@@ -84,6 +84,7 @@ const std::vector<TaskGroup> kCommandTable = {
          {encryption::rotate_command, changes},
          {encryption::rewrite_command, changes},
          {encryption::decrypt_command, writes_files},
+         {encryption::fingerprint_command, reads},
      }},
     {"Quotas and etcd keyspaces",
      {

@@ -72,7 +72,7 @@ OTHERS = {
     "backup fetch": "point.snap --from repository", "snapshot create": "other.snap", "snapshot restore": "full.snap",
     "snapshot inspect": "--input full.snap", "recover plan": "--lost node-9 --output lost.json",
     "plugin inspect": "raft", "plugin new": "api sample", "plugin test": "{engine} --volatile --only order",
-    "encryption decrypt": "none --output none.snap",
+    "encryption decrypt": "none --output none.snap", "encryption fingerprint": "none.key",
 }
 
 

@@ -80,6 +80,19 @@ class KeyChecks(EncryptionTest):
         finally:
             hang.unlink()
 
+    def test_doctor_and_cluster_wait_await_a_slow_provider(self):
+        cluster = self.create(1)
+        node, = cluster.nodes
+        fetch = f"cat {cluster.key_file} || ! sleep 2"
+        cluster.set_provider(node, command={"command": ["/bin/sh", "-c", fetch]})
+        cluster.start().wait_healthy()
+        cluster.key_file.unlink()
+        self.assertEqual(cluster.findings().get("encryption.keys_unavailable"), "critical")
+        self.assertIn("do not restart", cluster.greyctl("cluster", "wait", "--wait", "1ms", succeeds=False))
+        cluster.greyctl("cluster", "wait", "--no-key-check")
+        cluster.set_keys(cluster.key)
+        cluster.greyctl("cluster", "wait")
+
     def test_config_check_rejects_only_a_malformed_key(self):
         cluster = self.create(1)
         node, = cluster.nodes
