@@ -2,5 +2,6 @@
 grey_add_harness_test(compat_released_data_test released_data_test.py LABELS cluster)
 grey_add_harness_test(compat_released_level3_test released_level3_test.py LABELS cluster quick)
 grey_add_harness_test(compat_released_level4_test released_level4_test.py LABELS cluster)
+grey_add_harness_test(compat_released_level5_test released_level5_test.py LABELS cluster)
 grey_add_harness_test(compat_released_plugins_test released_plugins_test.py LABELS cluster SLOTS 2)
 grey_add_harness_test(compat_reserved_prefix_test reserved_prefix_test.py LABELS cluster)

@@ -16,7 +16,7 @@ import re
 import shutil
 import subprocess
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import fixtures
@@ -206,8 +206,9 @@ def write_in_future(engine: str, directory: pathlib.Path) -> Facts:
     return facts
 
 
-def generate(description: str, write: Callable[[str, pathlib.Path], Facts]) -> None:
-    """A generator's main(): calls write(engine, directory) for each engine, and stores the result as ENGINE.json."""
+def generate(description: str, write: Callable[[str, pathlib.Path], Facts],
+             names: Sequence[str] = fixtures.ENGINES) -> None:
+    """A generator's main(): calls write(name, directory) for each name, and stores the result as NAME.json."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     add_arguments(parser)
     parser.add_argument("directory", type=pathlib.Path, help="a new directory, named after the release's commit")
@@ -215,8 +216,8 @@ def generate(description: str, write: Callable[[str, pathlib.Path], Facts]) -> N
     set_up(options, WATCHDOG_S)
     directory = options.directory.resolve()
     directory.mkdir()
-    for engine in fixtures.ENGINES:
-        (directory / f"{engine}.json").write_text(json.dumps(write(engine, directory), indent=1) + "\n", "utf-8")
+    for name in names:
+        (directory / f"{name}.json").write_text(json.dumps(write(name, directory), indent=1) + "\n", "utf-8")
 
 
 if __name__ == "__main__":

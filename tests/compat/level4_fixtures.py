@@ -213,28 +213,43 @@ def extract_chain(repository: pathlib.Path, directory: pathlib.Path) -> None:
         (directory / f"format-4-increment-{number}.snap").write_bytes(increment)
 
 
-def write_fixture(engine: str, directory: pathlib.Path) -> Facts:
-    cluster = stopped_cluster(engine).serve()
-    node, repository = cluster.nodes[0], repository_flags(cluster, engine)
+def write_backed_up_stages(cluster: EtcdCluster, name: str, directory: pathlib.Path) -> Facts:
+    """Writes the stages before LOG_STAGE, and stores their backups."""
+    repository = repository_flags(cluster, name)
     facts = write_settings(cluster)
     stages = facts["stages"] = [write_stage(cluster, 0)]
     facts["points"] = write_restore_points(cluster, repository, stages)
     facts["backups"] = greyctl_json(cluster, "backup", "list", "--from", *repository)["backups"]
-    shutil.make_archive(str(directory / f"{engine}-repository"), "xztar", repository[0])
-    if engine == BACKUP_ENGINE:
+    shutil.make_archive(str(directory / f"{name}-repository"), "xztar", repository[0])
+    if name == BACKUP_ENGINE:
         extract_chain(pathlib.Path(repository[0]), directory)
         cluster.greyctl("snapshot", "create", "--consistency", "stale", "--output", str(directory / "format-5.snap"))
         facts["stale"] = greyctl_json(cluster, "snapshot", "inspect", directory / "format-5.snap")
         del facts["stale"]["file"], facts["stale"]["stale"]["warnings"]
-    assert node.stop() == 0
+    return facts
+
+
+def flush(cluster: EtcdCluster) -> None:
+    assert cluster.nodes[0].stop() == 0
     cluster.start().wait_healthy(PATIENCE_S)
-    stages.append(write_stage(cluster, LOG_STAGE))
-    node.kill()
-    fixtures.pack(node, directory / f"{engine}.tar.xz")
+
+
+def kill_and_archive(cluster: EtcdCluster, archive: pathlib.Path) -> Facts:
+    """Restarts the node, and returns what it reads from the archived state."""
+    cluster.nodes[0].kill()
+    fixtures.pack(cluster.nodes[0], archive)
     cluster.start().wait_healthy(PATIENCE_S)
-    facts["cluster"] = read_cluster(cluster)
-    facts["history"] = {each["name"]: read_history(etcd_client(cluster, each["name"]), each)
-                        for each in facts["cluster"]["keyspaces"]}
+    state = read_cluster(cluster)
+    return {"cluster": state, "history": {each["name"]: read_history(etcd_client(cluster, each["name"]), each)
+                                          for each in state["keyspaces"]}}
+
+
+def write_fixture(engine: str, directory: pathlib.Path) -> Facts:
+    cluster = stopped_cluster(engine).serve()
+    facts = write_backed_up_stages(cluster, engine, directory)
+    flush(cluster)
+    facts["stages"].append(write_stage(cluster, LOG_STAGE))
+    facts |= kill_and_archive(cluster, directory / f"{engine}.tar.xz")
     cluster.close()
     return facts
 

@@ -3,6 +3,7 @@
 their content."""
 import json
 import pathlib
+import re
 import shutil
 
 import level4_fixtures as level4  # first, because it sets the import path
@@ -16,8 +17,6 @@ from level3_fixtures import BACKUP_ENGINE, LEASED_KEYS
 from level4_fixtures import KEYSPACES, LEASE, LEASE_TTL_S, LOG_STAGE, SPLIT_STAGE
 from released_level3_test import ReleasedTest
 
-RELEASE = pathlib.Path(__file__).with_name("b81b5d11")
-
 
 def subset(document, like):
     """Without the fields that later versions have added."""
@@ -29,12 +28,15 @@ def subset(document, like):
 
 
 class Level4Test(ReleasedTest):
+    release = pathlib.Path(__file__).with_name("b81b5d11")
+    version, level = "0.3.0", 4
+    stopped_cluster = staticmethod(level4.stopped_cluster)
     maxDiff = None
 
     def prepare(self, engine, written_by):
-        self.facts = json.loads((RELEASE / f"{written_by}.json").read_text("utf-8"))
+        self.facts = json.loads((self.release / f"{written_by}.json").read_text("utf-8"))
         self.secrets = self.facts["secrets"]
-        cluster = self.cluster = level4.stopped_cluster(engine)
+        cluster = self.cluster = self.stopped_cluster(engine)
         self.node, cluster.admin = cluster.nodes[0], self.secrets["root"]
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
 
@@ -118,19 +120,25 @@ class DataDirectories(Level4Test):
         wait_until(lambda: all(self.get(key).status == 404 for key in LEASED_KEYS), PATIENCE_S,
                    "revoking the lease deletes its keys")
 
+    def fsck_flags(self):
+        return "--data-dir", self.node.data_dir
+
+    def stored_level(self):
+        return int(re.match(r"grey-data (\d+)\n", pathlib.Path(self.node.data_dir, "FORMAT").read_text())[1])
+
     def open_data_directory(self, engine):
         self.prepare(engine, written_by=engine)
-        fixtures.unpack(self.node, RELEASE / f"{engine}.tar.xz")
-        format_file = pathlib.Path(self.node.data_dir, "FORMAT")
-        self.assertRegex(format_file.read_text(), r"(?s)grey-data 4\n.*greyd 0\.3\.0\n")
-        checked = offline_greyctl("fsck", "--data-dir", self.node.data_dir)
+        fixtures.unpack(self.node, self.release / f"{engine}.tar.xz")
+        self.assertIn(f"greyd {self.version}\n", pathlib.Path(self.node.data_dir, "FORMAT").read_text())
+        self.assertEqual(self.stored_level(), self.level)
+        checked = offline_greyctl("fsck", *self.fsck_flags())
         self.assertEqual(checked.returncode, 0, checked)
         self.start()
         self.check_contents()
-        self.assertIn("grey-data 4\n", format_file.read_text())
+        self.assertEqual(self.stored_level(), self.level)
         self.cluster.greyctl("cluster", "finalize")
         highest = self.node.document("/v1/version")["highest_feature_level"]
-        self.assertIn(f"grey-data {highest}\n", format_file.read_text())
+        self.assertEqual(self.stored_level(), highest)
         self.check_contents()
         self.node.kill()
         self.start()
@@ -167,7 +175,7 @@ class Backups(Level4Test):
 
     def test_format_4_is_restored_only_from_its_repository(self):
         self.prepare("rocksdb", written_by=BACKUP_ENGINE)
-        paths = sorted(RELEASE.glob("format-4-*.snap"))
+        paths = sorted(self.release.glob("format-4-*.snap"))
         self.assertGreater(len(paths), 2)
         for path in paths:
             self.assertEqual(path.read_bytes()[:12], b"GREYSNAP\4\0\0\0")
@@ -177,7 +185,7 @@ class Backups(Level4Test):
 
     def test_format_5_is_stale_and_names_the_split_shards(self):
         self.prepare("lmdb", written_by=BACKUP_ENGINE)
-        path = RELEASE / "format-5.snap"
+        path = self.release / "format-5.snap"
         self.assertEqual(path.read_bytes()[:12], b"GREYSNAP\5\0\0\0")
         inspected = level4.greyctl_json(self.cluster, "snapshot", "inspect", path)
         self.assertEqual(subset(inspected, self.facts["stale"]), self.facts["stale"])
@@ -186,7 +194,7 @@ class Backups(Level4Test):
     def open_repository(self, written_by):
         self.prepare(written_by, written_by)
         repository = level4.repository_flags(self.cluster, written_by)
-        shutil.unpack_archive(RELEASE / f"{written_by}-repository.tar.xz", repository[0])
+        shutil.unpack_archive(self.release / f"{written_by}-repository.tar.xz", repository[0])
         self.assertEqual(json.loads(pathlib.Path(repository[0], "grey-repository.json").read_text())["format"], 1)
         listed = level4.greyctl_json(self.cluster, "backup", "list", "--from", *repository)["backups"]
         self.assertEqual(subset(listed, self.facts["backups"]), self.facts["backups"])
