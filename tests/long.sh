@@ -3,7 +3,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-releases=(c485336 bde5898d b81b5d11)
+releases=(c485336 bde5898d b81b5d11 21d1052c)
 
 build_release() {
   local release=$1
@@ -42,6 +42,11 @@ campaign_aged() {
     done
   done
   python3 tests/aged/coordination_test.py
+}
+
+campaign_administration() {
+  build_release 21d1052c
+  GREY_RELEASED_GREYD=$(released_greyd 21d1052c) python3 tests/compat/mixed_versions_test.py
 }
 
 campaign_corruption() {

@@ -125,7 +125,7 @@ run_remaining() {
 }
 
 run_campaigns() {
-  local campaign campaigns=(lint aged applications etcd corruption rocksdb disks simulation traffic combined encryption splits overload soak)
+  local campaign campaigns=(lint aged administration applications etcd corruption rocksdb disks simulation traffic combined encryption splits overload soak)
   [ "$asan" = 0 ] || campaigns+=(sanitizers fuzzing)
   [ "$machines" = 0 ] || campaigns+=(reproducible guide release containers debian13)
   required_stage "extended build" build_for -L extended -LE "$excluded"

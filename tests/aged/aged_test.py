@@ -139,7 +139,7 @@ class ReleaseUpgrade(Aged, lost_history_test.HistoryTest):
         elif version.startswith("greyd 0.2."):
             self.upgrade_from_level_3(self.make_cluster(**options).start())
         else:
-            self.upgrade_from_level_4(self.make_cluster(kind=AgedEtcdCluster, **options).start())
+            self.upgrade_from_level_4_or_later(self.make_cluster(kind=AgedEtcdCluster, **options).start())
 
     def upgrade_from_level_2(self, cluster):
         def check(node):
@@ -165,7 +165,8 @@ class ReleaseUpgrade(Aged, lost_history_test.HistoryTest):
             check(cluster.nodes[0])
             features.finish()
 
-    def upgrade_from_level_4(self, cluster):
+    def upgrade_from_level_4_or_later(self, cluster):
+        """The release may already have this build's level, so that finalizing changes nothing."""
         def check():
             keyspace.check_progress()
             hot_keys.check_progress()

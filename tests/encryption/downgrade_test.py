@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""A release's directory can be encrypted before the upgrade is finalized, and the release then refuses it.
+"""A release's directory can be encrypted before the upgrade is finalized, and a release before 0.4.0 then refuses it.
+Later releases can still open it.
 
 GREY_RELEASED_GREYD names the release's greyd.
 """
@@ -11,8 +12,28 @@ from harness import Cluster, main, run_greyd
 
 
 class Downgrade(EncryptionTest):
+    def released_greyd(self, with_encryption):
+        greyd = os.environ["GREY_RELEASED_GREYD"]
+        version = run_greyd("--version", greyd=greyd)[1].split()[1]
+        if version.startswith(("0.1.", "0.2.", "0.3.")) == with_encryption:
+            self.skipTest(f"does not apply to release {version}")
+        return greyd
+
+    def test_each_version_opens_the_keys_that_the_other_rotated(self):
+        released = self.released_greyd(with_encryption=True)
+        cluster = self.create(1)
+        node, = cluster.nodes
+        for node.greyd in (released, None, released, None):
+            cluster.restart(node)
+            cluster.write()
+            cluster.add_key()
+            cluster.greyctl("encryption", "rotate")
+            cluster.set_keys(cluster.key)
+            cluster.write()
+            self.assert_intact()
+
     def test_the_release_refuses_an_encrypted_directory(self):
-        released = os.environ["GREY_RELEASED_GREYD"]
+        released = self.released_greyd(with_encryption=False)
         cluster = self.create(1)
         node, = cluster.nodes
         config, released_config = Path(node.config_file), Cluster.config_of(cluster, node)
