@@ -6,6 +6,20 @@
 #include "shard/versioned/keyspace_command.h"
 
 namespace grey::kv {
+namespace {
+
+// An import makes its keyspace unavailable until its puts have succeeded, so it must not begin
+// while they would be refused. An erase that has begun may continue, because it frees space.
+bool begins_import(ByteView payload) {
+  const KvVersionedVerb verb = keyspace_command_head(payload).verb;
+  if (verb != kClearKeyspace) return verb == kBeginImport;
+  KeyspaceCommand command;
+  const size_t mark_bytes = 1;  // between the root and the cursor
+  return decode_keyspace_command(payload, &command) &&
+         command.first().key.size <= command.root.size() + mark_bytes;
+}
+
+}  // namespace
 
 Operation::Operation(OperationKind of_kind) : kind(of_kind) {
   if (is_write_kind(kind)) return;
@@ -19,7 +33,7 @@ Operation::Operation(OperationKind of_kind) : kind(of_kind) {
 
 bool Operation::may_put() const {
   if (kind == OperationKind::put || kind == OperationKind::split) return true;
-  if (keyspace_command_head(payload.view()).adds_data) return true;
+  if (keyspace_command_head(payload.view()).adds_data || begins_import(payload.view())) return true;
   TxnPart part;
   return decode_program(payload.view(), &part) && part.program.puts();
 }
