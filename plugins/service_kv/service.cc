@@ -6,6 +6,7 @@
 #include "access/access_admin.h"
 #include "access/audit_query.h"
 #include "access/lease_listing.h"
+#include "access/restore_admin.h"
 #include "backup/replica_checks.h"
 #include "cluster/admissions.h"
 #include "cluster/backup_registry.h"
@@ -213,6 +214,8 @@ void KvPlugin::make_components() {
   auto* quotas = parts.add<QuotaMonitor>(&shared_, &quota_gate_);
   parts.add<QuotaAdmin>(host()->loop(0), control_, quotas)->add_actions(&operations_.actions);
   gatherer_->watch_quotas([quotas](auto* out) { add_quota_problems(quotas->statuses(), out); });
+  parts.add<RestoreAdmin>(&shared_, gateway_.access(), gatherer_, quotas)
+      ->add_actions(&operations_.actions);
   backup_registry_ = parts.add<BackupRegistry>(host(), control_);
   backup_registry_->add_actions(&operations_.actions);
   parts.add<KeyspaceJanitor>(&shared_, &history_limit_);

@@ -137,6 +137,8 @@ ROUTES = [
     Route("POST", "/v1/cluster/keyspace-imports", ADMIN, body={"name": "new", "step": "begin"}, harmless={},
           statuses=(400,)),
     Route("POST", "/v1/cluster/keyspace-imports/items", ADMIN, body={"name": "none"}, statuses=(404,)),
+    Route("GET", "/v1/restores/capacity", WRITE_ANY),
+    Route("POST", "/v1/restores", WRITE, body={"prefix_base64": "YXBwL2tleQ==", "source": "a file"}),
     Route("GET", "/v1/cluster/quotas", CLUSTER_READ),
     Route("POST", "/v1/cluster/quotas", ADMIN, body={"prefix": "app/", "bytes": 1}, harmless={}, statuses=(400,)),
     Route("DELETE", "/v1/cluster/quotas", ADMIN, "/v1/cluster/quotas?prefix=none/", statuses=(404,)),

@@ -325,6 +325,8 @@ class Responses(AccessTest):
         client.ok("setQuota", {"prefix": "quota/", "bytes": 1000})
         client.ok("setQuota", {"prefix_base64": "/w==", "bytes": 1000})
         client.ok("listQuotas")
+        client.ok("getRestoreCapacity")
+        client.ok("recordRestore", {"prefix_base64": "/w==", "source": "a file", "replace": True})
         client.ok("deleteQuota", prefix="quota/")
         client.expect(404, "deleteQuota", prefix="quota/")
         client.ok("getVerification")

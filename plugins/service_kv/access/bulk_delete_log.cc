@@ -55,7 +55,8 @@ void BulkDeleteLog::record(const KvBulkDelete& report, std::string_view address,
   const std::string object =
       with_binary_escaped(redact_secrets(text_of(report.object), kMaxBulkObjectBytes));
   if (!admits(report)) {
-    if (report.outcome == KvBulkOutcome::started || merge(report, address, object)) return;
+    const bool has_later_report = counts_keys && report.outcome == KvBulkOutcome::started;
+    if (has_later_report || merge(report, address, object)) return;
   }
   access_->audit->record({AuditKind::action, report.identity, address, report.operation, object,
                           bulk_outcome_text(report, counts_keys)});

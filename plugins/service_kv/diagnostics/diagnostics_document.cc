@@ -1,7 +1,7 @@
 #include <algorithm>
-#include <charconv>
 
 #include "cluster/document_values.h"
+#include "diagnostics/disk_capacity.h"
 #include "diagnostics/fact_documents.h"
 
 namespace grey::kv {
@@ -50,19 +50,8 @@ json::array lookups_json(const Topology& topology, const HealthFacts& health) {
   return out;
 }
 
-json::value min_free_bytes(const HealthFacts& health) {
-  const auto engine = health.config.find("consensus.engine");
-  if (engine == health.config.end()) return nullptr;
-  const auto setting = health.config.find("plugins.options." + engine->second + ".min_free");
-  if (setting == health.config.end()) return nullptr;
-  const std::string& text = setting->second;
-  uint64_t bytes = 0;
-  const std::errc error = std::from_chars(text.data(), text.data() + text.size(), bytes).ec;
-  return error == std::errc() ? json::value(bytes) : json::value(nullptr);
-}
-
 void add_disk_health(const HealthFacts& health, json::object* disk) {
-  (*disk)["min_free_bytes"] = min_free_bytes(health);
+  if (const auto bytes = min_free_bytes(health)) (*disk)["min_free_bytes"] = *bytes;
   (*disk)["nearly_full"] = health.disk_nearly_full;
   (*disk)["slow"] = health.disk_slow;
   (*disk)["failed"] = health.disk_failed;

@@ -16,9 +16,14 @@ FactSurvey::FactSurvey(Host* host, PeerRpc* rpc, Gatherer* gatherer, FactsKind k
 
 void FactSurvey::request(const ReadableKeys& may_read, const Respond& respond) {
   scope_.spawn(rounds_.current(), [may_read, respond](const auto& outcome) {
-    const auto& [document, busiest] = *outcome;
+    const auto& [document, busiest, cluster] = *outcome;
     respond(busiest ? with_busiest(document, *busiest, may_read) : document);
   });
+}
+
+Async<std::shared_ptr<const SurveyedCluster>> FactSurvey::facts() {
+  const auto outcome = co_await rounds_.current();
+  co_return outcome->cluster;
 }
 
 Async<FactSurvey::Outcome> FactSurvey::survey() {
@@ -37,6 +42,7 @@ Async<FactSurvey::Outcome> FactSurvey::survey() {
   if (scope_.stopping()) co_return outcome;
   outcome.document = is_traffic ? stats_document(cluster) : diagnostics_document(cluster);
   if (is_traffic) outcome.busiest = busiest_of(cluster);
+  outcome.cluster = std::make_shared<SurveyedCluster>(std::move(cluster));
   next_round_ns_ = host_->clock()->monotonic_ns() + kRoundPauseNs;
   co_return outcome;
 }

@@ -4,6 +4,7 @@
 #define GREY_SERVICE_KV_DIAGNOSTICS_FACT_SURVEY_H_
 
 #include <functional>
+#include <memory>
 #include <optional>
 
 #include "cluster/gatherer.h"
@@ -23,11 +24,14 @@ class FactSurvey final : public JobComponent {
 
   // Calls `respond` once, within 1.5 s. The document names only keys that `may_read` accepts.
   void request(const ReadableKeys& may_read, const Respond& respond);
+  // The facts behind the document. Null if the node is stopping.
+  Async<std::shared_ptr<const SurveyedCluster>> facts();
 
  private:
   struct Outcome {
     Document document;
     std::optional<Busiest> busiest;  // is added to the document for each caller
+    std::shared_ptr<const SurveyedCluster> cluster = nullptr;
   };
 
   Async<Outcome> survey();
