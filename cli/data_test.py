@@ -348,9 +348,22 @@ class ImportFileTest(ScriptedTest):
 
 
 class ConditionalImportTest(ScriptedTest):
+    def setUp(self):
+        super().setUp()
+        self.script("GET", "/v1/restores/capacity", ok(max_value_bytes=100, disks=[], quotas=[]))
+        self.script("POST", "/v1/restores", ok())
+
+    def test_an_older_node_causes_warnings(self):
+        self.node.answers.clear()
+        self.script("POST", "/v1/batch", ok(results=[failed("not_found", False)]))
+        self.script("PUT", "/v1/kv/a", ok())
+        result = run("kv", "import", "--prefix", "a", "--endpoint", self.node.url, stdin=lines(("a", "1")))
+        self.assertRegex(result.stderr + result.stdout, b"(?s)cannot check disk space.*not audited.*Added 1 key")
+
     def test_an_unknown_outcome_is_counted_once(self):
         missing, written = failed("not_found", False), {"value": "1", "revision": "5"}
-        self.script("POST", "/v1/batch", ok(results=[missing]), ok(results=[missing] * 2), ok(results=[written]))
+        self.script("POST", "/v1/batch", ok(results=[missing]), *[ok(results=[missing] * 2)] * 2,
+                    ok(results=[written]))
         self.script("POST", "/v1/txn", LOST, ok(succeeded=False))
         self.assertEqual(self.run_ok("kv", "import", "--if-absent", stdin=lines(("a", "1"), ("b", "1"))),
                          b"Added 2 keys, changed 0, deleted 0, left 0 unchanged\n")

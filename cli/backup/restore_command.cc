@@ -48,11 +48,18 @@ void print_restore_result(Context& context, const FetchedPoint& fetched, const I
   context.out() << boost::json::serialize(document) << '\n';
 }
 
-int backup_restore(Context& context) {
-  if (!context.has("prefix")) {
-    throw Failure(kUsage,
-                  "specify the keys to restore with --prefix TEXT, or all with --prefix ''");
+void check_restore_selection(const Context& context) {
+  const std::optional<std::string> prefix = context.flag("prefix");
+  if (!prefix && !context.has("all")) {
+    throw Failure(kUsage, "specify the keys to restore with --prefix TEXT, or all with --all");
   }
+  if (context.has("all") && !prefix.value_or("").empty()) {
+    throw Failure(kUsage, "--all and --prefix are mutually exclusive");
+  }
+}
+
+int backup_restore(Context& context) {
+  check_restore_selection(context);
   ImportOptions options(context);
   options.is_restore = true;
   // A wrong endpoint must show before a long download, which the connection would not outlast.
@@ -70,6 +77,9 @@ int backup_restore(Context& context) {
   ImportSource source("the restore point " + utc_text(fetched.point.time_ms),
                       scratch_reader(*backup));
   ImportReport report(context, source.name(), options.skip_invalid);
+  if (options.prefix.empty() && !context.has("all")) {
+    report.warn("--prefix is empty, so this restores every key; if you mean that, pass --all");
+  }
   RecordFilter filter(options, report, &context.api());
   const ImportCounts counts = run_staged_import(context, options, source, filter, report);
   report.end_phase();
@@ -91,20 +101,23 @@ namespace greyctl {
 Command backup_restore_command() {
   std::vector<Flag> flags = backups::point_flags();
   flags.insert(flags.end(),
-               {{"prefix", "TEXT", "restore the keys with this prefix; '' for all (required)"},
+               {{"prefix", "TEXT", "restore the keys with this prefix"},
+                {"all", "", "restore every key, instead of --prefix"},
                 {"into", "TEXT", "replace --prefix with TEXT in each key"},
                 {"if-absent", "", "leave existing keys unchanged"},
                 {"replace", "", "also delete the prefix's keys that the point lacks"},
                 {"skip-invalid", "", "report oversized keys, and continue"},
                 {"rename-reserved", "", "restore keys under __keyspace__/{ under __renamed__/{"},
-                {"dry-run", "", "verify the point and count, without writing"},
+                skip_space_check_flag(),
+                {"dry-run", "", "make all checks and count, without writing"},
                 {"yes", "", "do not ask for confirmation", 'y'}});
   return {.words = {"backup", "restore"},
           .arguments = "",
           .summary = "Restore a prefix from a repository into the running cluster",
           .details =
               "Combines 'backup fetch' and 'kv import'. It verifies the restore point in TMPDIR\n"
-              "(default: /var/tmp), asks on a terminal, and writes the keys that differ. It is\n"
+              "(default: /var/tmp), and checks permissions, limits, quotas and disk space.\n"
+              "It then asks on a terminal, and writes the keys that differ. It is\n"
               "not atomic; after an interruption, run it again with the same point. If the\n"
               "repository has several clusters, it takes the endpoint's or asks for --cluster-id.",
           .flags = flags,

@@ -120,10 +120,9 @@ class EtcdSnapshotReader {
       if (lease.numbers[1] == 0) throw FileError("is corrupt: a lease has no id");
       summary_.leases[lease.numbers[1]] = std::max<int64_t>(lease.numbers[2], 1);
     });
-    bool has_users = false;
-    bolt_.read_bucket("authUsers", [&](std::string_view, const BoltPlace&) { has_users = true; });
-    if (!has_users) return;
-    summary_.warnings.emplace_back("etcd's users and roles are not restored; see greyctl access.");
+    bolt_.read_bucket("authUsers", [this](std::string_view, const BoltPlace&) {
+      summary_.has_access_control = true;
+    });
   }
 
   // By key, and then by revision. The value is the version's place, or empty for a deletion.

@@ -6,8 +6,10 @@
 #include <charconv>
 #include <utility>
 
+#include "encoding.h"
 #include "grey/common/base64.h"
 #include "json_view.h"
+#include "key_progress.h"
 #include "read_file.h"
 #include "tls/identity.h"
 
@@ -18,6 +20,10 @@ constexpr std::chrono::seconds kEtcdTimeout{60};
 constexpr int kEtcdAttempts = 4;
 // As a key, the lowest one; as a range's end, no limit.
 constexpr char kZeroByteInBase64[] = "AA==";
+constexpr char kSnapshotAdvice[] =
+    ". This command needs the JSON gateway on the client URL of etcd 3.4 or later, which refuses "
+    "certificate users and which k3s and RKE2 do not serve. Without it, run etcdctl snapshot save "
+    "FILE, then greyctl etcd keyspace restore NAME --input FILE";
 
 // The gateway writes integers as strings, and leaves zeros out.
 int64_t etcd_integer(const boost::json::value& object, const char* name) {
@@ -25,6 +31,13 @@ int64_t etcd_integer(const boost::json::value& object, const char* name) {
   int64_t number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
   return number;
+}
+
+// The gateway leaves an empty value out.
+std::optional<std::string> etcd_bytes(const boost::json::value& object, const char* name) {
+  const boost::json::value* encoded = member(object, name);
+  if (encoded == nullptr) return "";
+  return encoded->is_string() ? grey::from_base64(encoded->get_string()) : std::nullopt;
 }
 
 std::optional<NamedFile> source_file(const Context& context, const std::string& flag) {
@@ -44,9 +57,14 @@ Failure etcd_failure(const HttpResponse& response) {
   std::string message = field(boost::json::parse(response.body, error), "message");
   if (message.find("has been compacted") != std::string::npos) {
     message += "; stop etcd's clients, or its automatic compaction, and run this again";
+  } else if (message.find("user name is empty") != std::string::npos) {
+    message += std::string("; pass --from-user and --from-password-file") + kSnapshotAdvice;
   } else if (message.empty()) {
-    message = "HTTP " + std::to_string(response.status) +
-              "; is this the client URL of etcd 3.4 or later, with --enable-grpc-gateway?";
+    constexpr size_t kQuotedBodyBytes = 200;
+    const std::string line =
+        response.body.substr(0, std::min(response.body.find_first_of("\r\n"), kQuotedBodyBytes));
+    message = "HTTP " + std::to_string(response.status) + (line.empty() ? "" : ": ") +
+              escape_for_display(line) + kSnapshotAdvice;
   }
   return {kFailed, "cannot read etcd at " + response.endpoint + ": " + message};
 }
@@ -90,6 +108,7 @@ EtcdSource::EtcdSource(const Context& context) : user_(context.flag("from-user")
   client_ = std::make_unique<HttpClient>(
       std::vector{endpoint}, endpoint.tls ? TlsIdentity::load(tls, std::nullopt) : nullptr,
       kEtcdTimeout);
+  has_credentials_ = !user_.empty() || tls.cert;
   if (!user_.empty()) authenticate();
 }
 
@@ -106,8 +125,14 @@ HttpOutcome EtcdSource::send(const char* path, const boost::json::object& body) 
     const bool is_last = attempt == kEtcdAttempts;
     if (has_response && (outcome.response.status != 503 || is_last)) return outcome;
     // A wrong address or certificate fails at once.
-    if (is_last || (!has_response && response_bytes_ == 0))
-      throw Failure(kUnreachable, "cannot read etcd: " + with_source_flags(outcome.error));
+    if (is_last || (!has_response && response_bytes_ == 0)) {
+      // A port that serves only gRPC accepts the connection, and then closes it.
+      const bool may_lack_gateway =
+          response_bytes_ == 0 &&
+          (outcome.is_anybody_there || outcome.kind != HttpOutcome::Kind::unreachable);
+      throw Failure(kUnreachable, "cannot read etcd: " + with_source_flags(outcome.error) +
+                                      (may_lack_gateway ? kSnapshotAdvice : ""));
+    }
     client_->fail_over(std::chrono::seconds(attempt));
   }
 }
@@ -143,7 +168,28 @@ EtcdSource::Summary EtcdSource::summary() {
           static_cast<uint64_t>(etcd_integer(response, "count"))};
 }
 
-void EtcdSource::scan(int64_t revision, const std::function<void(boost::json::object&)>& visit) {
+KeyspaceSummary EtcdSource::read(const KeyspaceItemSink& sink,
+                                 const std::function<void(double)>& progress) {
+  const Summary counted = summary();
+  KeyspaceSummary out;
+  out.revision = counted.revision;
+  out.leases = leases();
+  out.has_access_control = has_credentials_;
+  uint64_t listed = 0;
+  scan(counted.revision, [&](const KeyspaceItem& item) {
+    if (item.lease == 0 || out.leases.contains(item.lease)) {
+      sink(item);
+    } else {
+      ++out.expired_keys;
+    }
+    progress(static_cast<double>(++listed) / static_cast<double>(counted.keys));
+  });
+  if (listed == counted.keys) return out;
+  throw Failure(kFailed, "etcd has counted " + keys_text(counted.keys) + ", but listed " +
+                             std::to_string(listed));
+}
+
+void EtcdSource::scan(int64_t revision, const KeyspaceItemSink& visit) {
   constexpr uint64_t kSourcePageBytes = 4 << 20;
   constexpr uint64_t kMaxSourcePageKeys = 2048;
   std::string start(1, '\0');
@@ -153,13 +199,15 @@ void EtcdSource::scan(int64_t revision, const std::function<void(boost::json::ob
                                                     {"revision", std::to_string(revision)},
                                                     {"limit", limit}});
     if (!member(page, "kvs") || array_field(page, "kvs").empty()) return;
-    for (boost::json::value& item : page.at("kvs").get_array()) {
-      const boost::json::value* encoded = member(item, "key");
-      const std::optional<std::string> key =
-          encoded && encoded->is_string() ? grey::from_base64(encoded->get_string()) : std::nullopt;
-      if (!key || *key < start) throw Failure(kFailed, "etcd has sent a malformed page of keys");
+    for (const boost::json::value& item : array_field(page, "kvs")) {
+      const std::optional<std::string> key = etcd_bytes(item, "key");
+      const std::optional<std::string> value = etcd_bytes(item, "value");
+      if (!key || !value || *key < start)
+        throw Failure(kFailed, "etcd has sent a malformed page of keys");
       start = *key + '\0';
-      visit(item.get_object());
+      visit({*key, *value, etcd_integer(item, "create_revision"),
+             etcd_integer(item, "mod_revision"), etcd_integer(item, "version"),
+             etcd_integer(item, "lease")});
     }
     if (!is_true(page, "more")) return;
     limit = std::clamp<uint64_t>(limit * kSourcePageBytes / response_bytes_, 1,
@@ -167,15 +215,17 @@ void EtcdSource::scan(int64_t revision, const std::function<void(boost::json::ob
   }
 }
 
-void EtcdSource::for_each_lease(const std::function<void(int64_t, int64_t)>& visit) {
+std::map<int64_t, int64_t> EtcdSource::leases() {
+  std::map<int64_t, int64_t> ttls;
   const boost::json::value listing = call("/v3/lease/leases", {});
-  if (!member(listing, "leases")) return;
+  if (!member(listing, "leases")) return ttls;
   for (const boost::json::value& each : array_field(listing, "leases")) {
     const int64_t id = etcd_integer(each, "ID");
     const boost::json::value lease = call("/v3/lease/timetolive", {{"ID", std::to_string(id)}});
     const int64_t ttl_s = etcd_integer(lease, "grantedTTL");
-    if (ttl_s > 0) visit(id, ttl_s);
+    if (ttl_s > 0) ttls[id] = ttl_s;
   }
+  return ttls;
 }
 
 }  // namespace greyctl

@@ -6,11 +6,13 @@
 #include <boost/json/object.hpp>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "context.h"
+#include "etcd/keyspace_source.h"
 
 namespace greyctl {
 
@@ -28,12 +30,13 @@ class EtcdSource {
   explicit EtcdSource(const Context& context);
 
   Summary summary();
-  // Visits etcd's KeyValue objects as of the revision, in order.
-  void scan(int64_t revision, const std::function<void(boost::json::object&)>& visit);
-  // Visits each live lease with its id and its granted TTL in seconds.
-  void for_each_lease(const std::function<void(int64_t, int64_t)>& visit);
+  // Passes on the keys of the current revision. `progress` gets the part that has been read.
+  KeyspaceSummary read(const KeyspaceItemSink& sink, const std::function<void(double)>& progress);
 
  private:
+  void scan(int64_t revision, const KeyspaceItemSink& visit);
+  // The granted TTLs of the live leases in seconds, by id.
+  std::map<int64_t, int64_t> leases();
   boost::json::value call(const char* path, const boost::json::object& body);
   HttpOutcome send(const char* path, const boost::json::object& body);
   void authenticate();
@@ -42,6 +45,7 @@ class EtcdSource {
   std::string user_;
   std::string password_;
   std::string token_;
+  bool has_credentials_ = false;
   uint64_t response_bytes_ = 0;  // of the last call
 };
 

@@ -4,6 +4,7 @@
 
 #include "api_failure.h"
 #include "etcd/keyspace_api.h"
+#include "grey/common/base64.h"
 #include "json_view.h"
 #include "key_progress.h"
 
@@ -15,6 +16,7 @@ constexpr int64_t kRevisionHeadroom = 1'000'000'000;
 // The JSON around a request's entries, and around an entry's key and value.
 constexpr uint64_t kBatchOverheadBytes = 256;
 constexpr uint64_t kEntryOverheadBytes = 192;
+constexpr uint64_t kPreferredBatchBytes = 1 << 20;
 
 }  // namespace
 
@@ -30,6 +32,11 @@ uint64_t import_batch_bytes(uint64_t item_bytes) {
   return kBatchOverheadBytes + kEntryOverheadBytes + (item_bytes / 3 + 2) * 4;
 }
 
+KeyspaceImport::KeyspaceImport(Context& context, std::string name, uint64_t max_batch_bytes)
+    : context_(context),
+      name_(std::move(name)),
+      max_batch_bytes_(std::min(max_batch_bytes, kPreferredBatchBytes)) {}
+
 boost::json::value KeyspaceImport::step(const char* name, boost::json::object fields) {
   fields["name"] = name_;
   fields["step"] = name;
@@ -43,10 +50,8 @@ void KeyspaceImport::begin() {
 
 // Only the first step may find a keyspace that serves. A step that fails may have been applied, so
 // the next one starts again from the state that the cluster reports.
-void KeyspaceImport::replace(uint64_t max_batch_bytes) {
+void KeyspaceImport::replace() {
   constexpr int kMaxConflicts = 3;
-  is_restore_ = true;
-  max_batch_bytes_ = std::min(max_batch_bytes_, max_batch_bytes);
   KeyProgress progress(context_, "Erased");
   boost::json::value keyspace;
   uint64_t old_keys = 0;
@@ -72,18 +77,30 @@ void KeyspaceImport::replace(uint64_t max_batch_bytes) {
   compacted_ = count_field(keyspace, "compacted_revision");
 }
 
-void KeyspaceImport::add_lease(int64_t id, int64_t ttl_s) {
-  granted_.emplace_back(id, ttl_s);
-  add(&leases_, {{"id", std::to_string(id)}, {"ttl_s", ttl_s}}, 0);
-}
-
-void KeyspaceImport::add_item(boost::json::object item) {
-  uint64_t bytes = 0;
-  for (const char* name : {"key", "value"}) {
-    const boost::json::value* text = item.if_contains(name);
-    bytes += text != nullptr && text->is_string() ? text->get_string().size() : 0;
+// The leases come first, because the cluster skips a key whose lease it does not have.
+void KeyspaceImport::send(const StagedKeyspace& staged, const char* verb) {
+  KeyProgress progress(context_, verb);
+  for (const auto& [id, ttl_s] : staged.summary().leases) {
+    granted_.emplace_back(id, ttl_s);
+    add(&leases_, {{"id", std::to_string(id)}, {"ttl_s", ttl_s}}, 0);
   }
-  add(&items_, std::move(item), bytes);
+  uint64_t sent = 0;
+  staged.for_each_item([&](const KeyspaceItem& item) {
+    const std::string key = grey::to_base64(item.key);
+    const std::string value = grey::to_base64(item.value);
+    add(&items_,
+        {{"key", key},
+         {"value", value},
+         {"create_revision", item.create_revision},
+         {"mod_revision", item.mod_revision},
+         {"version", item.version},
+         {"lease", item.lease}},
+        key.size() + value.size());
+    ++sent;
+    progress.show(sent, static_cast<double>(sent) / static_cast<double>(staged.sizes().keys));
+  });
+  if (const uint64_t skipped = flush(); skipped != 0)
+    throw Failure(kFailed, "the lease of " + keys_text(skipped) + " ended during the copy");
 }
 
 void KeyspaceImport::add(boost::json::array* list, boost::json::object entry, uint64_t bytes) {
@@ -99,8 +116,7 @@ void KeyspaceImport::add(boost::json::array* list, boost::json::object entry, ui
 
 uint64_t KeyspaceImport::flush() {
   if (leases_.empty() && items_.empty()) return skipped_;
-  boost::json::object batch{
-      {"name", name_}, {"compacted_revision", compacted_}, {"restore", is_restore_}};
+  boost::json::object batch{{"name", name_}, {"compacted_revision", compacted_}, {"restore", true}};
   batch["leases"] = std::exchange(leases_, {});
   batch["items"] = std::exchange(items_, {});
   bytes_ = 0;
@@ -111,11 +127,10 @@ uint64_t KeyspaceImport::flush() {
 }
 
 uint64_t KeyspaceImport::end(int64_t source_revision, bool headroom) {
-  const uint64_t skipped_keys = flush();
   for (const auto& [id, ttl_s] : granted_) {
     add(&leases_, {{"id", std::to_string(id)}, {"ttl_s", ttl_s}, {"start", true}}, 0);
   }
-  if (flush() != skipped_keys)
+  if (flush() != 0)
     throw Failure(kFailed, "leases have expired, because the copy has taken more than an hour");
   const int64_t revision = source_revision + (headroom ? kRevisionHeadroom : 0);
   boost::json::value keyspace;

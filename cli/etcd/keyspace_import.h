@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "context.h"
+#include "etcd/staged_keyspace.h"
 
 namespace greyctl {
 
@@ -24,32 +25,29 @@ uint64_t import_batch_bytes(uint64_t item_bytes);
 // Failure.
 class KeyspaceImport {
  public:
-  KeyspaceImport(Context& context, std::string name) : context_(context), name_(std::move(name)) {}
+  KeyspaceImport(Context& context, std::string name, uint64_t max_batch_bytes);
 
   // The keyspace must be missing or empty.
   void begin();
   // Erases what the keyspace has, also from an interrupted import.
-  void replace(uint64_t max_batch_bytes);
+  void replace();
 
-  // Before its keys. It does not expire until end().
-  void add_lease(int64_t id, int64_t ttl_s);
-  // A KeyValue of etcd's JSON gateway.
-  void add_item(boost::json::object item);
-  // Sends the rest. Returns how many keys were left out because their lease is missing.
-  uint64_t flush();
+  // The leases do not expire until end(). `verb` labels the progress.
+  void send(const StagedKeyspace& staged, const char* verb);
   // Starts the leases. Returns the keyspace's revision, which is above `source_revision`, and with
   // `headroom` also above any that the source has reached since.
   uint64_t end(int64_t source_revision, bool headroom = true);
 
  private:
+  // Sends the pending entries. Returns how many entries so far have lacked their lease.
+  uint64_t flush();
   void add(boost::json::array* list, boost::json::object entry, uint64_t bytes);
   boost::json::value step(const char* name, boost::json::object fields);
 
   Context& context_;
   const std::string name_;
-  bool is_restore_ = false;
   uint64_t compacted_ = 0;  // identifies this import
-  uint64_t max_batch_bytes_ = 1 << 20;
+  const uint64_t max_batch_bytes_;
   boost::json::array leases_;
   boost::json::array items_;
   std::vector<std::pair<int64_t, int64_t>> granted_;  // ids and TTLs

@@ -1,4 +1,4 @@
-// What the files that a keyspace can be restored from produce.
+// What the sources of a keyspace produce: a Grey backup, an etcd snapshot or a running etcd.
 #ifndef GREY_CLI_ETCD_KEYSPACE_SOURCE_H_
 #define GREY_CLI_ETCD_KEYSPACE_SOURCE_H_
 
@@ -29,6 +29,7 @@ struct KeyspaceSummary {
   uint64_t expired_keys = 0;          // that were left out
   uint64_t taken_ms = 0;              // Unix time; 0 if it is unknown
   std::string cluster;                // of a Grey backup, as 32 hexadecimal digits
+  bool has_access_control = false;    // of an etcd: it has users, or was read with credentials
   std::vector<std::string> warnings;
 };
 

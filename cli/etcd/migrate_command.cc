@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <boost/json.hpp>
 #include <utility>
 #include <vector>
@@ -6,7 +7,9 @@
 #include "change.h"
 #include "etcd/etcd_source.h"
 #include "etcd/keyspace_api.h"
+#include "etcd/keyspace_check.h"
 #include "etcd/keyspace_import.h"
+#include "import/capacity.h"
 #include "json_view.h"
 #include "key_progress.h"
 #include "verbs/verbs.h"
@@ -14,10 +17,12 @@
 namespace greyctl {
 namespace {
 
-void require_empty_keyspace(Context& context, const std::string& name) {
-  const boost::json::value keyspace = find_keyspace(context, name);
+// Returns its entry in the list, or null.
+boost::json::value require_empty_keyspace(Context& context, const std::string& name) {
+  boost::json::value keyspace;
+  context.api().retry([&] { keyspace = find_keyspace(context, name); });
   const bool is_active = field(keyspace, "state") == "active";
-  if (keyspace.is_null() || (is_active && count_field(keyspace, "keys") == 0)) return;
+  if (keyspace.is_null() || (is_active && count_field(keyspace, "keys") == 0)) return keyspace;
   const std::string problem =
       is_active ? " has " + keys_text(count_field(keyspace, "keys"))
                 : " is " + field(keyspace, "state") + ", perhaps by another command";
@@ -27,55 +32,36 @@ void require_empty_keyspace(Context& context, const std::string& name) {
                              name);
 }
 
-struct CopiedKeyspace {
-  uint64_t keys = 0;
-  uint64_t leases = 0;
-  uint64_t skipped = 0;
-};
-
-// The leases come first, because the import skips a key whose lease it does not have.
-CopiedKeyspace copy_keyspace(Context& context, KeyspaceImport& target, EtcdSource& source,
-                             const EtcdSource::Summary& summary) {
-  KeyProgress progress(context, "Copied");
-  CopiedKeyspace copied;
-  source.for_each_lease([&](int64_t id, int64_t ttl_s) {
-    target.add_lease(id, ttl_s);
-    ++copied.leases;
-  });
-  source.scan(summary.revision, [&](boost::json::object& item) {
-    target.add_item(std::move(item));
-    ++copied.keys;
-    progress.show(copied.keys,
-                  static_cast<double>(copied.keys) / static_cast<double>(summary.keys));
-  });
-  if (copied.keys != summary.keys) {
-    throw Failure(kFailed, "etcd has counted " + keys_text(summary.keys) + ", but listed " +
-                               std::to_string(copied.keys));
+// etcd's revision, or `known` if it has gone. The copy is complete, so that must not stop it.
+int64_t latest_source_revision(Context& context, EtcdSource& source, int64_t known) {
+  try {
+    return std::max(known, source.summary().revision);
+  } catch (const Failure& failure) {
+    context.err() << "greyctl: warning: etcd may have changed during the copy: " << failure.what()
+                  << '\n';
+    return known;
   }
-  copied.skipped = target.flush();
-  copied.keys -= copied.skipped;
-  return copied;
 }
 
 int etcd_migrate(Context& context) {
   const std::string name = checked_keyspace_name(context.flag("keyspace").value_or("default"));
   EtcdSource source(context);
-  const EtcdSource::Summary summary = source.summary();
   require_empty_keyspace(context, name);
-  const std::string description = "copy " + keys_text(summary.keys) + " into the keyspace " + name;
-  const auto check = [&] {
-    preview(context, {description, "keyspaces/create", {{"name", name}}});  // for the permission
-    return true;
-  };
-  if (!approve(context, description, check)) return kDone;
-  KeyspaceImport target(context, name);
+  KeyspaceCheck check(context, name, KeyspaceCheck::Purpose::migration);
+  const StagedKeyspace staged(context, source);
+  check.require_fit(staged, require_empty_keyspace(context, name));
+  const KeyspaceSummary& summary = staged.summary();
+  const uint64_t keys = staged.sizes().keys;
+  const size_t leases = summary.leases.size();
+  const std::string description = "copy " + keys_text(keys) + " into the keyspace " + name;
+  if (!approve(context, description, [] { return true; })) return kDone;
+  KeyspaceImport target(context, name, check.max_batch_bytes());
   target.begin();
-  CopiedKeyspace copied;
   int64_t latest = 0;
   uint64_t revision = 0;
   try {
-    copied = copy_keyspace(context, target, source, summary);
-    latest = source.summary().revision;
+    target.send(staged, "Copied");
+    latest = latest_source_revision(context, source, summary.revision);
     revision = target.end(latest);
   } catch (const Failure& failure) {
     throw Failure(kFailed, without_no_change_claim(failure) +
@@ -89,21 +75,21 @@ int etcd_migrate(Context& context) {
   }
   if (context.json()) {
     context.out() << boost::json::object{{"keyspace", name},
-                                         {"keys", copied.keys},
-                                         {"leases", copied.leases},
-                                         {"expired_keys", copied.skipped},
+                                         {"keys", keys},
+                                         {"leases", leases},
+                                         {"expired_keys", summary.expired_keys},
                                          {"source_revision", summary.revision},
                                          {"source_changed", latest != summary.revision},
                                          {"revision", revision}}
                   << '\n';
     return kDone;
   }
-  context.out() << "Copied " << keys_text(copied.keys) << " and " << copied.leases
-                << (copied.leases == 1 ? " lease" : " leases") << " from etcd's revision "
+  context.out() << "Copied " << keys_text(keys) << " and " << leases
+                << (leases == 1 ? " lease" : " leases") << " from etcd's revision "
                 << summary.revision << ". The keyspace " << name << " continues at revision "
                 << revision << ".\n";
-  if (copied.skipped != 0)
-    context.out() << "Left out " << keys_text(copied.skipped) << " whose lease has ended.\n";
+  if (summary.expired_keys != 0)
+    context.out() << "Left out " << keys_text(summary.expired_keys) << " whose lease has ended.\n";
   return kDone;
 }
 
@@ -114,13 +100,16 @@ Command etcd_migrate_command() {
   flags.push_back({.name = "keyspace",
                    .value = "NAME",
                    .help = "the target, which must be missing or empty (default: default)"});
+  flags.push_back(skip_space_check_flag());
   return {.words = {"etcd", "migrate"},
           .arguments = "",
           .summary = "Copy a running etcd into a keyspace",
           .details =
               "Copies all keys as of one revision, with their revisions and leases. The keyspace\n"
               "continues above etcd's revision. Later changes, history, users and roles are not\n"
-              "copied, so stop the applications first. etcd is only read.",
+              "copied, so stop the applications first. etcd is only read.\n"
+              "Like keyspace restore, it first reads everything, keeps a large copy in TMPDIR\n"
+              "(default: /var/tmp), and checks size limits, quotas and disk space.",
           .flags = std::move(flags),
           .examples = {{"greyctl etcd migrate --from http://10.0.0.5:2379", "into default"},
                        {"greyctl etcd migrate --from https://10.0.0.5:2379 --keyspace k8s "

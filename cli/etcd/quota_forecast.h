@@ -18,6 +18,7 @@ class QuotaForecast {
   QuotaForecast(const std::string& name, const boost::json::value& quotas,
                 const boost::json::value& keyspace);
 
+  bool has_quotas() const { return !quotas_.empty(); }
   void add(const KeyspaceItem& item);
   // Names a quota that the items exceed. Empty if there is none.
   std::string problem() const;

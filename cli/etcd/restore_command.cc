@@ -2,16 +2,13 @@
 #include <utility>
 
 #include "api_failure.h"
-#include "backup/cluster_identity.h"
 #include "etcd/keyspace_api.h"
+#include "etcd/keyspace_check.h"
 #include "etcd/keyspace_import.h"
-#include "etcd/quota_forecast.h"
 #include "etcd/staged_keyspace.h"
-#include "grey/common/base64.h"
-#include "import/record.h"
+#include "import/capacity.h"
 #include "json_view.h"
 #include "key_progress.h"
-#include "snapshot_view.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
@@ -22,22 +19,14 @@ class KeyspaceRestore {
   KeyspaceRestore(Context& context, std::string name) : context_(context), name_(std::move(name)) {}
 
   void run(const std::string& path, const std::string& source_name) {
-    check_sizes({});  // a missing permission or feature level shows before the file is read
+    KeyspaceCheck check(context_, name_, KeyspaceCheck::Purpose::restore);
+    const StagedKeyspace staged(context_, path, source_name);
     read_keyspace();
-    QuotaForecast quotas(name_, get("quotas"), keyspace_);
-    const StagedKeyspace staged(context_, path, source_name,
-                                [&quotas](const KeyspaceItem& item) { quotas.add(item); });
-    const uint64_t max_batch_bytes = require_fit(staged, quotas);
-    for (const std::string& warning : staged.summary().warnings)
-      context_.err() << "greyctl: warning: " << warning << '\n';
-    const std::string other =
-        backups::other_cluster_warning(context_.api(), staged.summary().cluster);
-    if (!other.empty()) context_.err() << "greyctl: warning: " << other << '\n';
-    read_keyspace();
+    check.require_fit(staged, keyspace_);
     if (context_.has("dry-run")) return report(staged, std::nullopt);
     confirm(staged);
     try {
-      report(staged, replace(staged, max_batch_bytes));
+      report(staged, replace(staged, check.max_batch_bytes()));
     } catch (const Failure& failure) {
       throw Failure(kFailed, without_no_change_claim(failure) + ". The keyspace " + name_ +
                                  " may be unavailable until you repeat this command; first check "
@@ -46,11 +35,6 @@ class KeyspaceRestore {
   }
 
  private:
-  boost::json::value get(const std::string& path) {
-    return parse_document(
-        context_.api().call_with_retries(keyspace_request(context_, "GET", path)).body);
-  }
-
   void read_keyspace() {
     context_.api().retry([this] { keyspace_ = find_keyspace(context_, name_); });
     if (field(keyspace_, "state") != "deleting") return;
@@ -60,52 +44,12 @@ class KeyspaceRestore {
   }
   uint64_t present_keys() const { return keyspace_.is_null() ? 0 : count_field(keyspace_, "keys"); }
 
-  // Returns the cluster's limit for a request. `subject` names what is checked.
-  uint64_t check_sizes(boost::json::object sizes, const std::string& subject = "") {
-    sizes["name"] = name_;
-    sizes["step"] = "check";
-    const HttpRequest request = keyspace_request(context_, "POST", "keyspace-imports", sizes);
-    try {
-      return count_field(parse_document(context_.api().call_with_retries(request).body),
-                         "max_batch_bytes");
-    } catch (const ResponseFailure& failure) {
-      if (failure.status() == 409) fail_to_fit(failure.what() + subject);
-      if (failure.status() != 400 && failure.status() != 404) throw;
-      throw Failure(kFailed,
-                    "the endpoint runs a release without keyspace restores; upgrade all nodes, "
-                    "then run greyctl cluster finalize");
-    }
-  }
-
-  [[noreturn]] void fail_to_fit(const std::string& reason) const {
-    throw Failure(kFailed, "the input does not fit the keyspace " + name_ + ": " + reason +
-                               ". Nothing was changed");
-  }
-
-  uint64_t require_fit(const StagedKeyspace& staged, const QuotaForecast& quotas) {
-    const StagedKeyspace::Sizes& sizes = staged.sizes();
-    if (const std::string problem = quotas.problem(); !problem.empty()) fail_to_fit(problem);
-    return check_sizes({{"key_bytes", sizes.key.bytes},
-                        {"value_bytes", sizes.value.bytes},
-                        {"batch_bytes", import_batch_bytes(sizes.largest_item_bytes)},
-                        {"leases", staged.summary().leases.size()}},
-                       ". It has " + content_text(staged) + "; the longest is the " +
-                           key_text(sizes.key.key) + ", and the largest value has " +
-                           size_text(sizes.value.bytes) + ", in the " + key_text(sizes.value.key));
-  }
-
-  static std::string content_text(const StagedKeyspace& staged) {
-    const size_t leases = staged.summary().leases.size();
-    return std::to_string(leases) + (leases == 1 ? " lease and " : " leases and ") +
-           keys_text(staged.sizes().keys);
-  }
-
   static std::string source_text(const StagedKeyspace& staged) {
     const KeyspaceSummary& summary = staged.summary();
     const boost::json::object taken{{"at", static_cast<int64_t>(summary.taken_ms)}};
     const std::string file =
         staged.is_etcd_snapshot() ? "an etcd snapshot" : "the backup of " + time_field(taken, "at");
-    return content_text(staged) + " from " + file + ", at its revision " +
+    return staged.content_text() + " from " + file + ", at its revision " +
            std::to_string(summary.revision);
   }
 
@@ -124,23 +68,9 @@ class KeyspaceRestore {
 
   // Returns the new revision.
   uint64_t replace(const StagedKeyspace& staged, uint64_t max_batch_bytes) {
-    KeyspaceImport target(context_, name_);
-    target.replace(max_batch_bytes);
-    KeyProgress progress(context_, "Restored");
-    for (const auto& [id, ttl_s] : staged.summary().leases) target.add_lease(id, ttl_s);
-    uint64_t sent = 0;
-    staged.for_each_item([&](const KeyspaceItem& item) {
-      target.add_item({{"key", grey::to_base64(item.key)},
-                       {"value", grey::to_base64(item.value)},
-                       {"create_revision", item.create_revision},
-                       {"mod_revision", item.mod_revision},
-                       {"version", item.version},
-                       {"lease", item.lease}});
-      ++sent;
-      progress.show(sent, static_cast<double>(sent) / static_cast<double>(staged.sizes().keys));
-    });
-    if (const uint64_t skipped = target.flush(); skipped != 0)
-      throw Failure(kFailed, "the lease of " + keys_text(skipped) + " ended during the restore");
+    KeyspaceImport target(context_, name_, max_batch_bytes);
+    target.replace();
+    target.send(staged, "Restored");
     const int64_t revision = staged.summary().revision;
     return target.end(revision, !has_passed_clock_revision(revision));
   }
@@ -216,6 +146,7 @@ Command etcd_keyspace_restore_command() {
       .summary = "Replace one keyspace from a backup or an etcd snapshot",
       .details =
           "Verifies the whole input first, and keeps a large one in TMPDIR (default: /var/tmp).\n"
+          "It then checks size limits, quotas and the disk space of every replica.\n"
           "An input that is corrupt or does not fit changes nothing. Other keyspaces keep\n"
           "serving; this one is unavailable until the end. Its revision then rises and its\n"
           "history is compacted, so clients list again. After an interruption, repeat the command.",
@@ -225,6 +156,7 @@ Command etcd_keyspace_restore_command() {
                 {.name = "as",
                  .value = "OTHER",
                  .help = "restore into this keyspace instead of NAME"},
+                skip_space_check_flag(),
                 {.name = "dry-run", .value = "", .help = "only verify the input, and that it fits"},
                 {.name = "yes",
                  .value = "",

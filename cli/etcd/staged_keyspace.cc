@@ -75,17 +75,13 @@ SeekableFile open_seekable(const std::string& path, const ByteSource& source,
 
 }  // namespace
 
-StagedKeyspace::StagedKeyspace(Context& context, const std::string& path, const std::string& name,
-                               const KeyspaceItemSink& observe) {
+StagedKeyspace::StagedKeyspace(Context& context, const std::string& path, const std::string& name) {
   const ScratchFactory make_scratch = restore_scratch(context);
   items_ = make_scratch();
   InputFile input(context, path);
   KeyProgress progress(context, "Verified");
   const auto show = [&](double part) { progress.show(sizes_.keys, part); };
-  const KeyspaceItemSink sink = [&](const KeyspaceItem& item) {
-    add(item);
-    observe(item);
-  };
+  const KeyspaceItemSink sink = [&](const KeyspaceItem& item) { add(item); };
   ByteSource source = [&](char* into, size_t size) {
     show(input.part());
     return input.read(into, size);
@@ -109,6 +105,24 @@ StagedKeyspace::StagedKeyspace(Context& context, const std::string& path, const 
   }
 }
 
+StagedKeyspace::StagedKeyspace(Context& context, EtcdSource& source)
+    : items_(restore_scratch(context)()) {
+  KeyProgress progress(context, "Read");
+  try {
+    summary_ = source.read([this](const KeyspaceItem& item) { add(item); },
+                           [&](double part) { progress.show(sizes_.keys, part); });
+    check_summary();
+  } catch (const FileError& error) {
+    throw Failure(kFailed, std::string("etcd ") + error.what() + "; nothing was changed");
+  }
+}
+
+std::string StagedKeyspace::content_text() const {
+  const size_t leases = summary_.leases.size();
+  return std::to_string(leases) + (leases == 1 ? " lease and " : " leases and ") +
+         keys_text(sizes_.keys);
+}
+
 void StagedKeyspace::add(const KeyspaceItem& item) {
   if (item.key.empty() || item.version < 1 || item.create_revision < 1 ||
       item.mod_revision < item.create_revision) {
@@ -121,6 +135,7 @@ void StagedKeyspace::add(const KeyspaceItem& item) {
   note(item.value.size(), &sizes_.value);
   const uint64_t bytes = item.key.size() + item.value.size();
   ++sizes_.keys;
+  sizes_.key_bytes += item.key.size();
   sizes_.bytes += bytes;
   sizes_.largest_item_bytes = std::max(sizes_.largest_item_bytes, bytes);
   newest_revision_ = std::max(newest_revision_, item.mod_revision);
@@ -141,7 +156,9 @@ void StagedKeyspace::check_summary() {
   for (const auto& [id, ttl_s] : summary_.leases) {
     if (id != 0 && ttl_s <= kMaxTtlS) continue;
     throw FileError("has the lease " + std::to_string(id) + " with a TTL of " +
-                    std::to_string(ttl_s) + " s, but a lease needs an id and lasts up to 49 days");
+                    std::to_string(ttl_s) +
+                    " s, but a lease needs an id and lasts up to 49 days; in etcd, move its keys "
+                    "to a shorter lease and revoke it");
   }
 }
 

@@ -35,17 +35,6 @@ bool is_worth_splitting(int status) {
   return status == 400 || status == 403 || status == 409 || status == 413 || status == 501;
 }
 
-// Throws if the caller may not write the key. The conditions contradict each other, so nothing is
-// written.
-void check_write_permission(Api& api, const std::string& key) {
-  const std::string subject = R"({"key_base64":")" + grey::to_base64(key) + '"';
-  api.call_with_retries({.method = "POST",
-                         .target = "/v1/txn?" + api.timeout_parameter(),
-                         .headers = {{"Content-Type", "application/json"}},
-                         .body = R"({"if":[)" + subject + R"(,"exists":true},)" + subject +
-                                 R"(,"exists":false}],"then":[{"delete":)" + subject + "}}]}"});
-}
-
 }  // namespace
 
 void ConditionalWriter::put(ImportRecord record) {
@@ -84,7 +73,27 @@ void ConditionalWriter::settle(Changes changes) {
     if (needs_write(change, state)) writes.push_back(change);
   });
   drop_leased(&writes);
-  write(writes);
+  check_ != nullptr ? plan(writes) : write(writes);
+}
+
+void ConditionalWriter::plan(Changes changes) {
+  for (const Change* change : changes) {
+    check_->require_permission(change->record);
+    if (!change->is_delete) {
+      if (const std::string problem = check_->size_problem(change->record); !problem.empty()) {
+        reject_oversized(problem);
+        continue;
+      }
+      check_->add_put(change->record, change->live_bytes);
+    }
+    count_applied(*change);
+  }
+}
+
+// Only the last pass over the records reports those that it skips.
+void ConditionalWriter::reject_oversized(const std::string& problem) {
+  if (!options_.skip_invalid) throw Failure(kFailed, problem);
+  if (check_ == nullptr || options_.dry_run) report_.skip_invalid(problem);
 }
 
 // Does not visit a key that --skip-invalid skips.
@@ -96,8 +105,8 @@ void ConditionalWriter::read(Changes changes,
   read_keys(api_, keys, [&](size_t index, const KeyState& state) {
     if (!state.refusal) return visit(changes[index], state);
     const std::string problem = record_text(changes[index]->record) + ": " + state.refusal->what();
-    if (!state.is_too_long || !options_.skip_invalid) throw Failure(kFailed, problem);
-    report_.skip_invalid(problem);
+    if (!state.is_too_long) throw Failure(kFailed, problem);
+    reject_oversized(problem);
   });
 }
 
@@ -116,6 +125,7 @@ bool ConditionalWriter::needs_write(Change* change, const KeyState& state) {
   } else {
     change->revision = state.revision;
     change->live_ttl_ms = state.ttl_ms;
+    change->live_bytes = exists ? change->record.key.size() + state.value.size() : 0;
     return true;
   }
   return false;
@@ -153,9 +163,7 @@ void ConditionalWriter::write(Changes changes) {
   if (changes.empty()) return;
   Outcome outcome = Outcome::applied;
   try {
-    if (!options_.dry_run) api_.retry([&] { outcome = attempt(changes); });
-    if (options_.dry_run && options_.is_restore)
-      check_write_permission(api_, changes[0]->record.key);
+    api_.retry([&] { outcome = attempt(changes); });
   } catch (const Failure& failure) {
     if (changes.size() > 1) throw;
     throw Failure(failure.exit_code(), record_text(changes[0]->record) + ": " + failure.what());

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api.h"
+#include "import/import_check.h"
 #include "import/import_options.h"
 #include "import/import_report.h"
 #include "import/key_reader.h"
@@ -28,12 +29,14 @@ struct ImportCounts {
 
 // Reads a batch of keys, and writes those that differ on the condition that their revisions are
 // unchanged. Attaching a lease changes the revision, and a retry cannot apply a write twice.
-// In a dry run it only counts. Each key may be passed once. Methods throw Failure.
+// Each key may be passed once. Methods throw Failure.
 class ConditionalWriter {
  public:
   // `taken_ms` is the Unix time at which the records' TTLs were measured, or 0 if unknown.
-  ConditionalWriter(Api& api, const ImportOptions& options, ImportReport& report, uint64_t taken_ms)
-      : api_(api), options_(options), report_(report), taken_ms_(taken_ms) {}
+  // With `check`, it writes nothing: it counts the writes, and passes them to that.
+  ConditionalWriter(Api& api, const ImportOptions& options, ImportReport& report, uint64_t taken_ms,
+                    ImportCheck* check = nullptr)
+      : api_(api), options_(options), report_(report), taken_ms_(taken_ms), check_(check) {}
 
   void put(ImportRecord record);
   void erase(std::string key);
@@ -50,6 +53,7 @@ class ConditionalWriter {
     bool is_delete = false;
     std::string revision;  // When it was last read; empty if the key was missing.
     uint64_t live_ttl_ms = 0;
+    uint64_t live_bytes = 0;
     bool may_be_applied = false;
     int conflicts = 0;
   };
@@ -62,6 +66,8 @@ class ConditionalWriter {
   bool needs_write(Change* change, const KeyState& state);
   bool is_equal(const ImportRecord& record, const KeyState& state) const;
   void drop_leased(std::vector<Change*>* changes);
+  void plan(Changes changes);
+  void reject_oversized(const std::string& problem);
   void write(Changes changes);
   Outcome attempt(Changes changes);
   HttpRequest request_for(Changes changes) const;
@@ -71,6 +77,7 @@ class ConditionalWriter {
   const ImportOptions& options_;
   ImportReport& report_;
   const uint64_t taken_ms_;
+  ImportCheck* const check_;
   std::vector<Change> pending_;
   size_t pending_bytes_ = 0;
   ImportCounts counts_;

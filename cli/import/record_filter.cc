@@ -47,7 +47,7 @@ bool RecordFilter::admit(ImportRecord* record) {
     record->ttl_ms = kShortenedTtlMs;
     ++shortened_ttls_;
   }
-  return !options_.dry_run || check_default_limits(*record);
+  return api_ != nullptr || check_default_limits(*record);
 }
 
 bool RecordFilter::admit_reserved(ImportRecord* record) {

@@ -26,7 +26,7 @@ class RecordFilter {
   // Reports what admit() has left out or altered.
   void finish();
 
-  // The records that a dry run has admitted although they exceed a default limit.
+  // The records that an offline dry run has admitted although they exceed a default limit.
   uint64_t oversized() const { return oversized_; }
 
  private:

@@ -3,6 +3,7 @@
 #define GREY_CLI_IMPORT_SORTED_RECORDS_H_
 
 #include <memory>
+#include <optional>
 
 #include "chain/external_sort.h"
 #include "import/record.h"
@@ -15,14 +16,14 @@ class SortedRecords {
   explicit SortedRecords(const ScratchFactory& make_scratch);
 
   void add(const ImportRecord& record);
-  // Passes on the last record of each key, in ascending order. Call it once.
-  void drain(const RecordSink& sink);
+  // Passes on the last record of each key, in ascending order. With `keep`, it can be called again.
+  void drain(const RecordSink& sink, bool keep);
 
  private:
   ImportRecord decode(std::string key, std::string_view fields);
 
   const ScratchFactory make_scratch_;
-  ExternalSort sort_;
+  std::optional<ExternalSort> sort_;
   std::shared_ptr<Scratch> large_values_;  // The sort takes only small records.
 };
 

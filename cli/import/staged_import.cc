@@ -1,5 +1,6 @@
 #include "import/staged_import.h"
 
+#include <boost/json/serialize.hpp>
 #include <optional>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "backup/cluster_identity.h"
 #include "backup/wording.h"
 #include "encoding.h"
+#include "grey/common/base64.h"
 #include "grey/common/keyspace_names.h"
 #include "import/namespaces.h"
 #include "import/sorted_records.h"
@@ -32,7 +34,7 @@ class StagedImport {
         report_(report),
         records_(staging_files(context)),
         input_keys_(staging_files(context), kKeySortBytes),
-        extra_keys_(staging_files(context), kKeySortBytes) {}
+        extra_keys_(staging_files(context)) {}
 
   // Everything that precedes the first write.
   void prepare(ImportSource& source, RecordFilter& filter) {
@@ -58,19 +60,14 @@ class StagedImport {
     if (staged_ == 0 && !options_.prefix.empty()) report_.warn("the input " + no_keys);
     if (staged_ > 0 && !options_.skip_invalid) check_longest_key();
     if (options_.replace) find_extra_keys();
-    if (options_.dry_run || context_.has("yes")) return;
-    if (options_.is_restore && context_.in_is_terminal()) return confirm_restore(source);
-    if (extra_ > 0) confirm_deletion();
+    check_writes();
+    if (options_.dry_run) return;
+    confirm(source);
+    record_in_audit_log();
   }
 
   ImportCounts apply() {
-    ConditionalWriter writer(context_.api(), options_, report_, taken_ms_);
-    try {
-      write_all(writer);
-    } catch (const Failure& failure) {
-      throw interrupted(failure, writer);
-    }
-    const ImportCounts& counts = writer.counts();
+    const ImportCounts counts = options_.dry_run ? planned_ : write();
     report_.skip(counts.leased, "with a live lease");
     report_.skip(counts.markers, "whose present value reserves a namespace");
     report_.skip(counts.contended, "that other clients kept writing; stop them and import again");
@@ -132,12 +129,58 @@ class StagedImport {
         while (wanted && wanted->key < key) wanted = input->next();
         ++listed;
         if (wanted && wanted->key == key) continue;
-        extra_keys_.add(key, "");
+        extra_keys_.add({.key = key, .value = "", .position = ""});
         ++extra_;
       }
       report_.progress(listed, -1);
     }
     report_.end_phase();
+  }
+
+  // This is the dry run, and the real run begins with it.
+  void check_writes() {
+    ImportCheck check(context_);
+    ConditionalWriter planner(context_.api(), options_, report_, taken_ms_, &check);
+    report_.begin_phase("Compared");
+    pass_records(planner, !options_.dry_run);
+    report_.end_phase();
+    check.finish(report_);
+    planned_ = planner.counts();
+  }
+
+  ImportCounts write() {
+    ConditionalWriter writer(context_.api(), options_, report_, taken_ms_);
+    report_.begin_phase("Processed");
+    try {
+      pass_records(writer, false);
+    } catch (const Failure& failure) {
+      throw interrupted(failure, writer);
+    }
+    return writer.counts();
+  }
+
+  void record_in_audit_log() {
+    Api& api = context_.api();
+    const boost::json::object body{{"prefix_base64", grey::to_base64(options_.destination)},
+                                   {"source", escape_for_display(source_name_)},
+                                   {"replace", options_.replace}};
+    try {
+      api.call_with_retries({.method = "POST",
+                             .target = "/v1/restores?" + api.timeout_parameter(),
+                             .headers = {{"Content-Type", "application/json"}},
+                             .body = boost::json::serialize(body)});
+    } catch (const ResponseFailure& failure) {
+      // An import without changes needs no write permission, and the denial is audited.
+      if (failure.is_denial() && planned_.added + planned_.changed + planned_.deleted == 0) return;
+      if (failure.status() != 404 && failure.status() != 501) throw;
+      report_.warn("this is not audited, because the endpoint runs a release before 0.5.0");
+    }
+  }
+
+  void confirm(const ImportSource& source) {
+    if (context_.has("yes")) return;
+    if (options_.is_restore && context_.in_is_terminal()) return confirm_restore(source);
+    if (extra_ > 0) confirm_deletion();
   }
 
   void confirm_deletion() {
@@ -150,7 +193,6 @@ class StagedImport {
   }
 
   void confirm_restore(const ImportSource& source) {
-    report_.end_phase();
     ask("Restore " + keys_text(staged_) + " with " + import_prefix_text(options_.destination) +
         " from " + source.name() + (options_.if_absent ? "" : ", overwriting newer values") +
         (extra_ == 0 ? "" : ", and delete up to " + keys_text(extra_)));
@@ -163,30 +205,30 @@ class StagedImport {
     if (reply != "y" && reply != "Y" && reply != "yes") throw Failure(kFailed, "cancelled");
   }
 
-  void write_all(ConditionalWriter& writer) {
+  void pass_records(ConditionalWriter& writer, bool keep) {
     uint64_t done = 0;
     const auto advance = [&] {
       ++done;
       report_.progress(done, static_cast<double>(done) / static_cast<double>(staged_ + extra_));
     };
-    report_.begin_phase(options_.dry_run ? "Compared" : "Processed");
-    records_.drain([&](ImportRecord record) {
+    const auto put = [&](ImportRecord record) {
       writer.put(std::move(record));
       advance();
-    });
-    writer.flush();
-    const RecordSource extra = extra_keys_.finish();
-    while (const auto record = extra->next()) {
-      writer.erase(std::string(record->key));
+    };
+    const auto erase = [&](ImportRecord record) {
+      writer.erase(std::move(record.key));
       advance();
-    }
+    };
+    records_.drain(put, keep);
+    writer.flush();
+    extra_keys_.drain(erase, keep);
     writer.flush();
   }
 
   Failure interrupted(const Failure& failure, const ConditionalWriter& writer) const {
     const ImportCounts& counts = writer.counts();
     const bool has_written = counts.added + counts.changed + counts.deleted > 0;
-    if (options_.dry_run || (!has_written && !writer.is_uncertain())) {
+    if (!has_written && !writer.is_uncertain()) {
       return {failure.exit_code(), without_no_change_claim(failure) + ". Nothing was imported"};
     }
     // By then, the same age or the newest point would be other data.
@@ -217,8 +259,9 @@ class StagedImport {
   const ImportOptions& options_;
   ImportReport& report_;
   SortedRecords records_;
-  ExternalSort input_keys_;  // Only for --replace.
-  ExternalSort extra_keys_;  // In the cluster, but not in the input.
+  ExternalSort input_keys_;   // Only for --replace.
+  SortedRecords extra_keys_;  // In the cluster, but not in the input.
+  ImportCounts planned_;
   uint64_t staged_ = 0;
   uint64_t extra_ = 0;
   uint64_t taken_ms_ = 0;

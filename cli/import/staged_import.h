@@ -13,8 +13,8 @@
 
 namespace greyctl {
 
-// Reads and verifies the whole input, writes the keys that differ, and only then deletes. Throws
-// Failure, with what was done until then.
+// Verifies the whole input, checks that the cluster would accept it, writes the keys that differ,
+// and only then deletes. Throws Failure, with what was done until then.
 ImportCounts run_staged_import(Context& context, const ImportOptions& options, ImportSource& source,
                                RecordFilter& filter, ImportReport& report);
 

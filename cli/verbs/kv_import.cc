@@ -117,8 +117,7 @@ int kv_import(Context& context) {
     throw Failure(kFailed, "the import is incomplete, because other clients kept writing " +
                                keys_text(counts->contended));
   }
-  // Such a dry run is about one cluster, whose limits may be higher. Its warnings must suffice.
-  if (!counts && filter.oversized() > 0) {
+  if (filter.oversized() > 0) {
     throw Failure(kFailed, "the default size limits would reject " + keys_text(filter.oversized()) +
                                "; raise the cluster's limits, or pass --skip-invalid");
   }
@@ -141,8 +140,9 @@ Command kv_import_command() {
           "Existing keys are overwritten. The import is not atomic: it stops at the first\n"
           "bad record, reports its line and how many keys were written, and exits 1.\n"
           "With a backup, --prefix, --into, --if-absent or --replace, it first verifies the\n"
-          "whole input and sorts it in TMPDIR (default: /var/tmp). It then writes only the\n"
-          "keys that differ, and never overwrites or deletes a key with a live lease.",
+          "whole input, sorts it in TMPDIR (default: /var/tmp), and checks permissions,\n"
+          "limits, quotas and disk space. It then writes only the keys that differ, and\n"
+          "never overwrites or deletes a key with a live lease.",
       .flags =
           {{.name = "prefix", .value = "TEXT", .help = "import only the keys with this prefix"},
            {.name = "into", .value = "TEXT", .help = "replace --prefix with TEXT in each key"},
@@ -162,10 +162,11 @@ Command kv_import_command() {
             .value = "NAME",
             .help =
                 "auto (default), backup, jsonl, scan, etcd or consul;\n--format also takes these"},
+           skip_space_check_flag(),
            {.name = "dry-run",
             .value = "",
             .help = "check the input and count, without writing; reports\n"
-                    "records that exceed the default size limits"}},
+                    "records that exceed the size limits"}},
       .examples = {{"greyctl kv import config.jsonl", "load an export"},
                    {"greyctl kv import grey.snap --prefix app/ --if-absent",
                     "bring back deleted keys from a backup"},

@@ -161,7 +161,12 @@ class RepositoryTest(BackupTest):
         self.assertEqual(counts("--replace"), [True, 0, 0, 1])
         self.assertEqual(counts("--replace"), [False, 0, 0, 0])
         self.assertEqual(counts("--into", "copy/"), [True, 2, 0, 0])
-        self.assertIn("left 2 unchanged", self.read("restore", "--prefix", "").stdout)
+        for flags in (("--prefix", ""), ("--all",)):
+            done = self.read("restore", *flags)
+            self.assertIn("left 2 unchanged", done.stdout)
+            self.assertEqual("pass --all" in done.stderr, "--all" not in flags)
+        self.assertEqual(self.greyctl("access", "audit").stdout.count("all keys from the restore point"), 2)
+        self.read("restore", "--all", "--prefix", "app/", status=2)
         self.assertIn("--prefix", self.read("restore", status=2).stderr)
         self.assertIn("has no keys", self.read("restore", "--prefix", "typo/", status=1).stderr)
         self.assertIn("no restore point", self.restore("--at", "1h", "--dry-run", status=1)["error"]["message"])

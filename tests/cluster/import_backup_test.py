@@ -210,7 +210,7 @@ class RestorePrefixTest(ImportTest):
             lease, waiting = self.grant(), {*keys, "r/deleted"}
 
             def attach(method, path, body):
-                if method != "GET" and not path.startswith("/v1/batch"):
+                if method != "GET" and not path.startswith(("/v1/batch", "/v1/restores")):
                     deletes = method == "DELETE" or b'"delete"' in body
                     for key in [key for key in waiting if (key == "r/deleted") == deletes]:
                         waiting.remove(key)
@@ -261,23 +261,49 @@ class SingleNodeTest(ImportTest):
         for item in items.values():
             self.assertAlmostEqual(int(item["ttl"].removesuffix("ms")), HOUR_MS, delta=HOUR_MS / 4)
 
-    def test_permissions_and_quotas_stop_the_import_before_it_deletes(self):
+    def test_permissions_and_quotas_stop_the_import_before_it_writes(self):
         self.cluster = self.start_cluster(1)
         self.put({"app/extra": "1", "full/extra": "large"})
         self.greyctl("quota", "set", "full/", "--bytes", "1")
         writer = self.cluster.create_identity("writer", read=["app/"], write=["app/a", "app/extra"])
         self.cluster.enable()
         data = jsonl({"app/a": "1", "app/b": "2"})
-        self.assertRegex(self.refusal("--prefix", "app/", "--replace", stdin=data, GREY_TOKEN=writer),
-                         "line 2, key 'app/b'.*403.*Added 1 key, changed 0, deleted 0")
+        for flag in ("--dry-run", "--yes"):
+            self.assertRegex(self.refusal("--prefix", "app/", "--replace", flag, stdin=data, GREY_TOKEN=writer),
+                             "line 2, key 'app/b'.*403.*Nothing was imported")
         self.assertRegex(self.refusal("--into", "secret/", stdin=data, GREY_TOKEN=writer),
                          "forbidden.*Nothing was imported")
-        self.assertEqual(list(self.values("app/")), ["app/a", "app/extra"])
+        self.assertEqual(list(self.values("app/")), ["app/extra"])
         node, admin = self.cluster.nodes[0], self.cluster.admin
         wait_until(lambda: node.call(admin, "PUT", "/v1/kv/full/extra", "large").status == 507, PATIENCE_S, "the quota")
         self.assertRegex(self.refusal("--prefix", "app/", "--into", "full/", "--replace", stdin=data, GREY_TOKEN=admin),
                          "quota.*Nothing was imported")
         self.assertEqual(list(self.values("full/")), ["full/extra"])
+
+    def test_a_tenant_is_checked_against_the_clusters_limits_and_audited(self):
+        self.cluster = self.start_cluster(1, configure=lambda _, sections: sections.update(limits={"value": "64KiB"}))
+        self.put({"app/a": "x" * 600})
+        for prefix in ("app/", "other/"):
+            self.greyctl("quota", "set", prefix, "--bytes", "1000")
+        tenant = self.cluster.create_identity("tenant", read=["app/"], write=["app/"])
+        self.cluster.enable()
+
+        def capacity():
+            return self.cluster.nodes[0].served(tenant, "GET", "/v1/restores/capacity").json()
+
+        wait_until(lambda: [each["available_bytes"] for each in capacity()["quotas"]] == [395], PATIENCE_S, "the usage")
+        self.assertNotIn("node", capacity()["disks"][0])
+        for size, reason in ((70_000, "limits.value"), (1000, "the quota of 'app/'")):
+            data = jsonl({"app/a": "", "app/b": "x" * size})
+            for flag in ("--dry-run", "--yes"):
+                self.assertRegex(self.refusal("--prefix", "app/", flag, stdin=data, GREY_TOKEN=tenant),
+                                 reason + ".*Nothing was imported")
+        self.assertEqual(self.values(""), {"app/a": "x" * 600})
+        for flag in ("--dry-run", "--yes"):
+            self.counts("--prefix", "app/", flag, stdin=jsonl({"app/a": "y" * 900}), GREY_TOKEN=tenant)
+        events = [each for each in self.cluster.audit("action") if each["operation"] == "restore"]
+        self.assertEqual([(each["identity"], each["object"]) for each in events],
+                         [("token:tenant", "the prefix 'app/' from standard input")])
 
 
 if __name__ == "__main__":

@@ -2,9 +2,10 @@
 """Keyspaces beside each other and the other APIs, and through splits, backups, recovery, repair and migration."""
 import json
 import shutil
+import subprocess
 import time
 
-from etcd_fixture import PATIENCE_S, EtcdTest, Program, Settings, main, retried, wait_until
+from etcd_fixture import PATIENCE_S, EtcdTest, Program, Settings, installed, main, retried, wait_until
 from gateway import ALL_KEYS, RpcError
 
 from access_fixture import Redis  # isort: skip
@@ -145,6 +146,7 @@ class History(EtcdTest):
         for _ in range(2):
             self.restore("backup.snap")
             seen = self.assert_continues_after_a_loss(client, seen)
+        wait_until(lambda: "snapshot restore" in str(self.cluster.audit("action")), PATIENCE_S, "its audit event")
 
     def test_a_point_in_time_restore_and_the_expiry_of_its_leases(self):
         client = self.start_cluster(1)
@@ -220,6 +222,36 @@ class History(EtcdTest):
         self.assertGreater(seen, source.revision())
         self.restore("backup.snap")
         self.assert_continues_after_a_loss(client, seen)
+
+    def test_a_migration_and_its_dry_run_check_first(self):
+        client = self.start_cluster(1)
+        source = self.start_etcd()
+        source.put("key", "v" * 2000)
+        migrate = ("etcd", "migrate", "--from", f"127.0.0.1:{source.port}")
+        revision = client.revision()
+
+        def assert_refused(reason):
+            for flag in ("--dry-run", "--yes"):
+                self.assertIn(reason, self.cluster.greyctl(*migrate, flag, status=1))
+            self.assertEqual(client.revision(), revision)
+
+        lease = source.grant(50 * 86400)
+        assert_refused("49 days")
+        source.call("lease/revoke", ID=lease)
+        source.put("k" * 40_000)
+        assert_refused("limits.key")
+        source.call("kv/deleterange", key="k" * 40_000)
+        self.cluster.greyctl("quota", "set", "__keyspace__/{default}/", "--bytes", "1000")
+        assert_refused("greyctl quota set")
+
+        etcdctl = (installed("etcd") / "etcdctl", "--endpoints", f"127.0.0.1:{source.port}")
+        for line in ("user add root:secret", "user grant-role root root", "auth enable"):
+            subprocess.run([*etcdctl, *line.split()], check=True, capture_output=True, timeout=PATIENCE_S)
+        assert_refused("greyctl etcd keyspace restore")
+        (self.directory / "password").write_text("secret")
+        migrate += ("--keyspace", "other", "--from-user", "root", "--from-password-file", "password")
+        for flag in ("--dry-run", "--yes"):
+            self.assertIn("does not enforce access control", self.cluster.greyctl(*migrate, flag))
 
     def test_imported_leases_wait_for_their_start_and_revisions_survive_a_deletion(self):
         client = self.start_cluster(1)
