@@ -140,9 +140,13 @@ bool Authorizer::deny_lease_keys(KvPermission permission, std::string_view root)
               std::string(right) + " permission for a key that is attached to the lease");
 }
 
-bool Authorizer::allow_repository_of(std::string_view name, std::string_view owner) {
+bool Authorizer::may_use_repository_of(std::string_view owner) const {
   return mode_ == KvAccessMode::off || principal_.identity == owner ||
-         principal_.may(KvPermission::cluster_write) ||
+         principal_.may(KvPermission::cluster_write);
+}
+
+bool Authorizer::allow_repository_of(std::string_view name, std::string_view owner) {
+  return may_use_repository_of(owner) ||
          deny(KvPermission::cluster_write, "backup", name,
               "cluster write permission, which is needed for the backup repository of " +
                   std::string(owner) +

@@ -60,6 +60,8 @@ class Authorizer {
   // For a lease of the keyspace with a key that the client lacks the permission for. Like the
   // others, it returns true unless the rules are enforced.
   bool deny_lease_keys(KvPermission permission, std::string_view root);
+  // Like allow_repository_of(), but records no denial.
+  bool may_use_repository_of(std::string_view owner) const;
   bool allow_repository_of(std::string_view name, std::string_view owner);
   // Counts key requests against the identity's rate: all of them or none.
   bool within_rate(uint64_t requests);

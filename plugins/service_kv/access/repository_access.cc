@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "access/lock_holder.h"
 #include "runtime/loops.h"
 
 namespace grey::kv {
@@ -11,11 +12,25 @@ namespace {
 // A request that may proceed anyway does not wait long for the control group.
 constexpr uint64_t kOptionalClaimNs = 2'000'000'000;
 
-std::optional<Denial> decide_repository_use(ClientContext* client, const std::string& name,
-                                            const std::string& owner) {
+Denial unconfirmed_repository_use(const std::string& reason) {
+  return {KvCode::no_quorum, reason + "; nothing was changed. Retry later"};
+}
+
+Async<std::optional<Denial>> decide_repository_use(ClientContext* client, const std::string& name,
+                                                   const std::string& owner, uint64_t deadline_ns) {
   Authorizer& authorizer = client->authorizer;
-  if (owner.empty() || authorizer.allow_repository_of(name, owner)) return std::nullopt;
-  return client->denial();
+  if (owner.empty() || authorizer.may_use_repository_of(owner)) co_return std::nullopt;
+  const std::string lock = "lock/{grey-backup-" + name + "}/";
+  if (authorizer.principal().may(KvPermission::write_key, lock)) {
+    const std::optional<std::string> holder =
+        co_await find_lock_holder(client->router(), lock, deadline_ns);
+    if (holder == authorizer.principal().identity) co_return std::nullopt;
+    if (!holder && authorizer.mode() == KvAccessMode::enforced) {
+      co_return unconfirmed_repository_use("the backup agents' lock cannot be read");
+    }
+  }
+  if (authorizer.allow_repository_of(name, owner)) co_return std::nullopt;
+  co_return client->denial();
 }
 
 // On loop 0.
@@ -44,22 +59,24 @@ Async<> authorize_repository_use(ClientContext* client, RepositoryUse use, uint6
       use.name, claims ? principal.identity : "",
       [policy = client->access->active.get(), now_ms = host->clock()->wall_ms()](
           const std::string& identity) { return policy->has_identity(identity, now_ms); }};
-  const std::string known = query.owner_in(*router->current_topology()->control);
-  if (!known.empty() || (may_use_any && !claims)) {
-    co_return done(decide_repository_use(client, use.name, known));
-  }
-  // This node may not have loaded a new owner yet.
-  if (may_use_any) deadline_ns = std::min(deadline_ns, client->loop->now_ns() + kOptionalClaimNs);
   const Ref<Object> alive = Ref<Object>::share(client->owner);
-  const ServiceParts* service = client->service;
-  std::optional<std::string> owner;
-  const auto find = [&] { return find_repository_owner(service, query, deadline_ns, &owner); };
-  co_await in_scope(client->loop, service->shared->routers[0]->calls(), find);
-  if (owner || may_use_any)
-    co_return done(decide_repository_use(client, use.name, owner.value_or("")));
-  done(Denial{KvCode::no_quorum,
-              "the control group has not confirmed who owns the backup repository; nothing was "
-              "changed. Retry later"});
+  std::string owner = query.owner_in(*router->current_topology()->control);
+  if (may_use_any) deadline_ns = std::min(deadline_ns, client->loop->now_ns() + kOptionalClaimNs);
+  if (owner.empty() && (claims || !may_use_any)) {
+    // This node may not have loaded a new owner yet.
+    const ServiceParts* service = client->service;
+    std::optional<std::string> found;
+    const auto find = [&] { return find_repository_owner(service, query, deadline_ns, &found); };
+    co_await in_scope(client->loop, service->shared->routers[0]->calls(), find);
+    if (!found && !may_use_any) {
+      co_return done(unconfirmed_repository_use(
+          "the control group has not confirmed who owns the backup repository"));
+    }
+    owner = found.value_or("");
+  }
+  std::optional<Denial> denial =
+      co_await decide_repository_use(client, use.name, owner, deadline_ns);
+  done(std::move(denial));
 }
 
 }  // namespace grey::kv

@@ -1,5 +1,6 @@
 // A backup repository's chain and status belong to the identity that opened them. Other identities
-// need cluster write permission. An owner whose token is revoked or has expired no longer counts.
+// need its agents' lock or cluster write permission. An owner whose token is revoked or has expired
+// no longer counts.
 #ifndef GREY_SERVICE_KV_ACCESS_REPOSITORY_ACCESS_H_
 #define GREY_SERVICE_KV_ACCESS_REPOSITORY_ACCESS_H_
 
