@@ -15,6 +15,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds kAgentTick{100};
 constexpr std::chrono::seconds kReportPeriod{60};
 constexpr std::chrono::seconds kRetryPause{2};
+constexpr std::chrono::seconds kResignAfter{5};
 constexpr std::chrono::hours kLongestBackoff{1};
 constexpr std::chrono::minutes kLongestCheckPeriod{5};
 
@@ -43,30 +44,37 @@ Agent::~Agent() {
   if (damage_.valid()) damage_.wait();
 }
 
-void Agent::run() {
+std::optional<Resignation> Agent::run(const Resignation& previous) {
+  if (!previous.point.error.empty()) point_backoff_ = previous.point;
+  if (previous.full.failures != 0) full_backoff_ = previous.full;
   Clock::time_point next_check = Clock::now() + kReportPeriod;
   while (true) {
     hooks_.check_leadership();
     if (full_.valid() && full_.wait_for(milliseconds(0)) == std::future_status::ready) {
       finish_full();
     }
+    if (should_resign()) return Resignation{obstacle(), point_backoff_, full_backoff_};
     if (!is_loaded_) {
       is_loaded_ = attempt(store_error_, [this] { load_schedule(); });
+      // Another agent may have stored the backup that failed in the previous term.
+      if (is_loaded_ && !needs_full()) full_backoff_ = {};
     }
     if (is_loaded_ && is_continuous()) check_chain();
-    if (is_loaded_ && is_continuous() && Clock::now() >= next_point_) attempt_point();
+    if (is_loaded_ && is_continuous() && Clock::now() >= point_backoff_.not_before) attempt_point();
     const bool is_due = is_loaded_ && !full_.valid() && is_full_due();
     if (is_due || (is_continuous() && Clock::now() >= next_check)) {
       next_check = Clock::now() + kReportPeriod;
       bool is_current = true;
       const bool is_readable =
           attempt(store_error_, [&] { is_current = repository_.is_current(); });
-      if (!is_current) return;
-      if (!is_readable) full_not_before_ = Clock::now() + kRetryPause;
+      if (!is_current) return std::nullopt;
+      if (!is_readable) full_backoff_.not_before = Clock::now() + kRetryPause;
       if (is_due && is_full_due()) start_full();
     }
+    if (is_loaded_) check_writable();
     report_changes();
-    const auto until_point = std::chrono::ceil<milliseconds>(next_point_ - Clock::now());
+    const auto until_point =
+        std::chrono::ceil<milliseconds>(point_backoff_.not_before - Clock::now());
     const milliseconds tick = is_continuous() ? std::min(until_point, kAgentTick) : kAgentTick;
     pause_for(is_loaded_ ? tick : kRetryPause, term_.get_token());
   }
@@ -82,6 +90,36 @@ bool Agent::attempt(std::string& error, const std::function<void()>& step) {
   }
   if (!std::exchange(error, "").empty()) log_.event("recovered", "Backups are working again");
   return true;
+}
+
+// The error that keeps backups from being stored. Failed pruning and checks do not count.
+std::string Agent::obstacle() const {
+  for (const std::string* each : {&point_backoff_.error, &store_error_, &write_check_.error}) {
+    if (!each->empty()) return *each;
+  }
+  return full_backoff_.failures != 0 ? full_backoff_.error : "";
+}
+
+bool Agent::should_resign() {
+  if (obstacle().empty()) {
+    resign_at_.reset();
+    return false;
+  }
+  if (!resign_at_) resign_at_ = Clock::now() + kResignAfter;
+  // A running full backup may have taken hours, and ends by itself if the fault affects it.
+  if (full_.valid() || Clock::now() < *resign_at_) return false;
+  resign_at_ = Clock::now() + kRetryPause;
+  return hooks_.has_standby();
+}
+
+// Until it has succeeded once, because the first backup of a term may be a day away. A failure
+// does not hold up backups, which free the space of abandoned uploads.
+void Agent::check_writable() {
+  if (full_.valid() || Clock::now() < write_check_.not_before) return;
+  const bool is_writable = attempt(write_check_.error, [this] { repository_.check_writable(); });
+  write_check_.not_before =
+      is_writable ? Clock::time_point::max()
+                  : Clock::now() + doubled(kRetryPause, write_check_.failures++, kReportPeriod);
 }
 
 void Agent::load_schedule() {
@@ -104,9 +142,9 @@ void Agent::load_schedule() {
 }
 
 void Agent::attempt_point() {
-  next_point_ = Clock::now() + options_.interval;
+  point_backoff_.not_before = Clock::now() + options_.interval;
   bool was_refused = false;
-  const bool has_succeeded = attempt(point_error_, [&] {
+  const bool has_succeeded = attempt(point_backoff_.error, [&] {
     try {
       take_point();
     } catch (const PointRefused&) {
@@ -115,13 +153,14 @@ void Agent::attempt_point() {
     }
   });
   if (has_succeeded) {
-    point_failures_ = 0;
+    point_backoff_.failures = 0;
   } else if (was_refused) {
     // Each attempt may pause writes for the whole of --max-pause.
     const milliseconds longest = std::max<milliseconds>(options_.interval, kReportPeriod);
-    next_point_ = Clock::now() + doubled(options_.interval, point_failures_++, longest);
+    point_backoff_.not_before =
+        Clock::now() + doubled(options_.interval, point_backoff_.failures++, longest);
   } else {
-    next_point_ = std::min(next_point_, Clock::now() + kRetryPause);
+    point_backoff_.not_before = std::min(point_backoff_.not_before, Clock::now() + kRetryPause);
   }
 }
 
@@ -147,7 +186,7 @@ void Agent::log_chain_end(const std::string& reason) {
   log_.event("chain_ended", "", {{"reason", reason}});
   // Chains that keep ending must not cause one full backup after another.
   ended_chains_ = Clock::now() < full_started_ + 2 * kLongestBackoff ? ended_chains_ + 1 : 0;
-  full_not_before_ =
+  full_backoff_.not_before =
       full_started_ + doubled(options_.interval, ended_chains_, options_.retention.every);
 }
 
@@ -181,18 +220,21 @@ void Agent::check_chain() {
     hooks_.check_leadership();
     chain_.end(damage);
     log_chain_end(damage);
-    next_point_ = Clock::now();
+    point_backoff_.not_before = Clock::now();
   });
 }
 
-bool Agent::is_full_due() const {
-  if (Clock::now() < full_not_before_) return false;
+bool Agent::needs_full() const {
   if (is_continuous()) {
     const auto tip = chain_.tip();
-    if (!tip) return false;
-    if (!newest_full_ || newest_full_->anchor->chain != tip->chain) return true;
+    if (!tip || !newest_full_ || newest_full_->anchor->chain != tip->chain) return true;
   }
   return !newest_full_ || Clock::now() >= next_full_;
+}
+
+bool Agent::is_full_due() const {
+  return Clock::now() >= full_backoff_.not_before && (!is_continuous() || chain_.tip()) &&
+         needs_full();
 }
 
 void Agent::start_full() {
@@ -243,14 +285,15 @@ void Agent::free_space() {
 
 void Agent::finish_full() {
   const Outcome outcome = full_.get();
-  full_error_ = outcome.error;
-  if (!full_error_.empty()) log_.warning(full_error_);
+  full_backoff_.error = outcome.error;
+  if (!full_backoff_.error.empty()) log_.warning(full_backoff_.error);
   if (!outcome.stored) {
-    full_not_before_ =
-        Clock::now() + doubled(kRetryPause, full_failures_++, options_.retention.every);
+    full_backoff_.not_before =
+        Clock::now() + doubled(kRetryPause, full_backoff_.failures++, options_.retention.every);
     return;
   }
-  full_failures_ = 0;
+  full_backoff_.failures = 0;
+  write_check_ = {Clock::time_point::max(), 0, ""};
   newest_full_ = outcome.stored;
   newest_ms_ = outcome.stored->stamp.time_ms;
   next_full_ = full_started_ + options_.retention.every;
@@ -270,9 +313,8 @@ uint64_t Agent::newest_ms() {
 
 void Agent::report_changes() {
   const uint64_t newest = newest_ms();
-  std::string error;
-  for (const std::string* each :
-       {&point_error_, &store_error_, &full_error_, &chain_end_, &check_error_}) {
+  std::string error = obstacle();
+  for (const std::string* each : {&full_backoff_.error, &chain_end_, &check_error_}) {
     if (error.empty()) error = *each;
   }
   if (error.empty() == reported_error_.empty() && Clock::now() < next_report_) return;

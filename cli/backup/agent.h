@@ -6,6 +6,7 @@
 #include <chrono>
 #include <functional>
 #include <future>
+#include <optional>
 #include <stop_token>
 #include <string>
 
@@ -26,6 +27,23 @@ struct AgentHooks {
   std::function<void()> check_leadership;
   // Returns why the report failed, or an empty string.
   std::function<std::string(uint64_t newest_ms, const std::string& error)> report;
+  // Whether another agent waits for the lock.
+  std::function<bool()> has_standby;
+};
+
+// When to attempt a step next, and how its last attempts failed.
+struct Backoff {
+  std::chrono::steady_clock::time_point not_before;
+  int failures = 0;  // In a row.
+  std::string error;
+};
+
+// Why an agent gave up the lock. Its next term continues the backoff, so that agents that all fail
+// do not load the cluster with a new attempt at each handover.
+struct Resignation {
+  std::string reason;
+  Backoff point;
+  Backoff full;
 };
 
 // Takes full backups and checks the chain on other threads, so that increments continue meanwhile.
@@ -37,9 +55,9 @@ class Agent {
   // Requests a stop and waits for the other threads.
   ~Agent();
 
-  // Retries after failures. Throws Cancelled after a stop request, and returns if the location no
-  // longer holds the repository.
-  void run();
+  // Retries after failures. Throws Cancelled after a stop request, and returns nothing if the
+  // location no longer holds the repository. Resigns if failures persist and another agent waits.
+  std::optional<Resignation> run(const Resignation& previous);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -52,11 +70,15 @@ class Agent {
 
   bool is_continuous() const { return options_.interval.count() != 0; }
   bool attempt(std::string& error, const std::function<void()>& step);
+  std::string obstacle() const;
+  bool should_resign();
+  void check_writable();
   void load_schedule();
   void attempt_point();
   void take_point();
   void log_chain_end(const std::string& reason);
   void check_chain();
+  bool needs_full() const;
   bool is_full_due() const;
   void start_full();
   Outcome take_full(const std::optional<Anchor>& anchor, uint64_t floor_ms);
@@ -77,17 +99,15 @@ class Agent {
   std::optional<Full> newest_full_;  // Of the kind that this agent takes.
   uint64_t newest_ms_ = 0;           // Of the restore points.
   bool is_loaded_ = false;
-  Clock::time_point next_point_;
+  Backoff write_check_;
+  Backoff point_backoff_;
+  Backoff full_backoff_;                        // Also after ended chains.
+  std::optional<Clock::time_point> resign_at_;  // Set while there is an obstacle.
   Clock::time_point next_full_;
-  Clock::time_point full_not_before_;  // Backoff after failures and after ended chains.
   Clock::time_point full_started_;
-  int point_failures_ = 0;
-  int full_failures_ = 0;
   int ended_chains_ = 0;  // In quick succession.
 
-  std::string point_error_;
   std::string store_error_;
-  std::string full_error_;
   std::string check_error_;
   std::string chain_end_;  // Until the next chain has a base.
   std::string reported_error_;

@@ -28,7 +28,7 @@ ServerEncryption server_encryption(const Context& context) {
 }
 
 std::shared_ptr<ObjectStore> open_store(const Context& context, const std::string& flag,
-                                        const std::stop_token& stop) {
+                                        const std::stop_token& stop, const StallWatch& watch = {}) {
   const std::string location = context.flag(flag).value_or("");
   const ServerEncryption encryption = server_encryption(context);
   if (location.starts_with("s3://")) {
@@ -48,7 +48,9 @@ std::shared_ptr<ObjectStore> open_store(const Context& context, const std::strin
         kUsage,
         "server-side encryption needs an S3 repository; use --encryption-key-file for a directory");
   }
-  return std::make_shared<DirectoryStore>(location);
+  auto directory = std::make_shared<DirectoryStore>(location);
+  if (!watch.on_stall) return directory;
+  return std::make_shared<WatchedStore>(std::move(directory), watch);
 }
 
 }  // namespace
@@ -66,13 +68,14 @@ std::vector<Flag> reader_flags() {
 }
 
 Repository open_repository(const Context& context, const std::string& flag,
-                           Repository::IfAbsent if_absent, const std::stop_token& stop) {
+                           Repository::IfAbsent if_absent, const std::stop_token& stop,
+                           const StallWatch& watch) {
 #ifdef M_MMAP_THRESHOLD
   // Otherwise each thread's arena keeps the pieces that it has freed.
   ::mallopt(M_MMAP_THRESHOLD, 2 << 20);
 #endif
   const auto key_file = context.flag("encryption-key-file");
-  Repository repository(open_store(context, flag, stop),
+  Repository repository(open_store(context, flag, stop, watch),
                         key_file ? Envelope::from_key_file(*key_file) : Envelope(), if_absent);
   if (!repository.problem().empty())
     context.err() << "greyctl: warning: " << repository.problem() << '\n';

@@ -10,6 +10,7 @@
 #include "command.h"
 #include "context.h"
 #include "repository/repository.h"
+#include "repository/watched_store.h"
 
 namespace greyctl::backups {
 
@@ -19,7 +20,8 @@ std::vector<Flag> reader_flags();
 
 // Opens the repository that `flag` names.
 Repository open_repository(const Context& context, const std::string& flag,
-                           Repository::IfAbsent if_absent, const std::stop_token& stop = {});
+                           Repository::IfAbsent if_absent, const std::stop_token& stop = {},
+                           const StallWatch& watch = {});
 
 // Whether greyctl encrypts the repository, or asks S3 to.
 bool stores_encrypted(const Context& context, const Repository& repository);

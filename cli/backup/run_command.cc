@@ -1,5 +1,6 @@
 #include "api_failure.h"
 #include "backup/agent_service.h"
+#include "backup/fault_reporter.h"
 #include "backup/leadership.h"
 #include "backup/repository_flags.h"
 #include "backup/status_reporter.h"
@@ -92,7 +93,8 @@ void back_up_once(Context& context, Retention retention, AgentLog& log,
   const Repository repository = open_repository(context, "to", Repository::IfAbsent::create, stop);
   ClusterSource source(context.api(), repository.id(), {}, stop);
   const bool encrypted = stores_encrypted(context, repository);
-  StatusReporter reporter(context.api(), {repository.id(), repository.location(), encrypted}, stop);
+  StatusReporter reporter(
+      context.api(), {report_name(repository.id(), false), repository.location(), encrypted}, stop);
   StoredFull stored;
   try {
     stored = store_manual_backup(context, repository, source, log, stop);
@@ -147,6 +149,7 @@ int retire_repository(Context& context, AgentLog& log) {
   if (!approve_backup_step(context, "retire the repository")) return kDone;
   forget_repository(api, repository.id());  // First, because it needs more permission.
   close_chain(api, repository.id());
+  FaultReporter(context, {}).clear();
   log.event("retired",
             "The cluster no longer expects backups to " +
                 escape_for_display(repository.location()) + "; nothing was deleted",

@@ -12,11 +12,6 @@ namespace {
 
 constexpr char kReportsPath[] = "/v1/cluster/backups";
 
-// Single backups have an entry of their own, so that they do not turn off an agent's alert.
-std::string report_name(const std::string& id, bool is_scheduled) {
-  return is_scheduled ? id : id + "-once";
-}
-
 // Valid UTF-8 of a bounded length.
 std::string report_text(const std::string& text) {
   constexpr size_t kLongest = 240;
@@ -42,19 +37,22 @@ void send_report(Api& api, boost::json::object document) {
 
 }  // namespace
 
+std::string report_name(const std::string& id, bool is_scheduled) {
+  return is_scheduled ? id : id + "-once";
+}
+
 StatusReporter::StatusReporter(const Api& api, ReportedRepository repository,
                                const std::stop_token& stop)
     : api_(api.clone(api.timeout(), stop)), repository_(std::move(repository)) {}
 
 std::string StatusReporter::report(uint64_t newest_ms, const std::string& error) {
-  boost::json::object document{
-      {"name", report_name(repository_.id, repository_.max_age.count() != 0)},
-      {"repository", report_text(repository_.location)},
-      {"newest_ms", newest_ms},
-      {"max_age_ms", repository_.max_age.count()},
-      {"continuous", repository_.continuous},
-      {"encrypted", repository_.encrypted},
-      {"error", report_text(error)}};
+  boost::json::object document{{"name", repository_.name},
+                               {"repository", report_text(repository_.location)},
+                               {"newest_ms", newest_ms},
+                               {"max_age_ms", repository_.max_age.count()},
+                               {"continuous", repository_.continuous},
+                               {"encrypted", repository_.encrypted},
+                               {"error", report_text(error)}};
   std::string problem;
   try {
     send_report(*api_, std::move(document));
@@ -63,6 +61,21 @@ std::string StatusReporter::report(uint64_t newest_ms, const std::string& error)
   }
   api_->fail_over(std::chrono::milliseconds(0));  // The connection would not last until the next.
   return problem;
+}
+
+bool StatusReporter::clear_error() {
+  try {
+    const boost::json::value document = parse_document(api_->get(kReportsPath));
+    for (const boost::json::value& entry : array_field(document, "backups")) {
+      if (field(entry, "name") == repository_.name && !field(entry, "error").empty()) {
+        return report(0, "").empty();
+      }
+    }
+  } catch (const Failure& failure) {
+    return failure.exit_code() == kNotFound;  // An older release has no reports.
+  }
+  api_->fail_over(std::chrono::milliseconds(0));
+  return true;
 }
 
 bool may_have_agent(Api& api, const std::string& id) {

@@ -10,8 +10,11 @@
 
 namespace greyctl::backups {
 
+// Single backups have an entry of their own, so that they do not turn off an agent's alert.
+std::string report_name(const std::string& id, bool is_scheduled);
+
 struct ReportedRepository {
-  std::string id;
+  std::string name;
   std::string location;
   bool encrypted = false;
   std::chrono::milliseconds max_age{0};  // 0 for a single backup.
@@ -24,6 +27,8 @@ class StatusReporter {
 
   // Returns why the report failed, or an empty string. Clusters without the feature ignore it.
   std::string report(uint64_t newest_ms, const std::string& error);
+  // Creates no entry. Returns false if an error may remain.
+  bool clear_error();
 
  private:
   const std::unique_ptr<Api> api_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "clock.h"
 #include "encoding.h"
 #include "repository/digest.h"
 #include "repository/in_order.h"
@@ -102,6 +103,16 @@ std::string Repository::key_mismatch(const Descriptor& descriptor) const {
 bool Repository::is_current() const {
   const auto descriptor = parse_descriptor(store_->get(kDescriptorName).value_or(""));
   return descriptor && descriptor->id == id_;
+}
+
+void Repository::check_writable() const {
+  const std::string name = partial_name({now_ms(), random_id()});
+  put(name, "");
+  try {
+    store_->remove(name);
+  } catch (const Failure&) {
+    return;  // The store may forbid deletes. Pruning reports that.
+  }
 }
 
 void Repository::put(const std::string& name, std::string_view payload) const {

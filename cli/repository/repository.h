@@ -33,6 +33,8 @@ class Repository {
   bool is_encrypted() const { return envelope_.encrypts(); }
   // False if the location no longer holds this repository, as after an unmount.
   bool is_current() const;
+  // Stores and deletes a small object. Throws Failure if it cannot be stored.
+  void check_writable() const;
 
   ObjectStore& store() const { return *store_; }
   void put(const std::string& name, std::string_view payload) const;

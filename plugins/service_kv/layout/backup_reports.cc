@@ -24,6 +24,12 @@ bool evict_backup_report(const BackupReports& reports, ControlState* state) {
   return erase_backup_report(victim->first, state);
 }
 
+// The entry of an agent that cannot work holds only its error.
+bool is_cleared_agent_fault(const std::string& name, const BackupReport& report) {
+  return name.starts_with("agent-fault-") && report.error.empty() && report.newest_ms == 0 &&
+         !report.is_scheduled();
+}
+
 }  // namespace
 
 uint64_t BackupReport::age_ms(uint64_t now_ms) const {
@@ -95,6 +101,10 @@ BackupReportOutcome store_backup_report(const std::string& name, BackupReport re
     if (!report.is_scheduled() && stored.is_scheduled()) {
       report.max_age_ms = stored.max_age_ms;
       report.continuous = stored.continuous;
+    }
+    if (is_cleared_agent_fault(name, report)) {
+      erase_backup_report(name, state);
+      return BackupReportOutcome::stored;
     }
     report.first_ms = stored.first_ms;
     report.updated_ms = stored.updated_ms;
