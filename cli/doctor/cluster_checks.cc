@@ -177,7 +177,8 @@ CheckResult check_nodes(const Documents& documents) {
                               : "Find out why, and start or restart it. Members cannot be replaced "
                                 "or removed until the cluster has a quorum again.",
          .command = "systemctl status greyd --no-pager",
-         .run_on = id});
+         .run_on = id,
+         .stops = linked.empty() ? Stops::nothing : Stops::named_nodes});
   }
   return result;
 }

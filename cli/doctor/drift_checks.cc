@@ -106,7 +106,8 @@ void add_plugin_differences(const std::vector<NodeReport>& nodes, CheckResult* r
          .cause = "The plugin " + name + " has version " + versions.text() + ".",
          .remedy = "Install the same version everywhere and restart the nodes one at a time.",
          .command = "greyctl plugin list",
-         .run_on = versions.outliers().front()});
+         .run_on = versions.outliers().front(),
+         .stops = Stops::any_node});
   }
 }
 
@@ -123,7 +124,8 @@ void add_pending_restarts(const std::vector<NodeReport>& nodes, CheckResult* res
            "A different greyd build is installed than the one running on " + joined(pending) + ".",
        .remedy = "While the cluster is healthy, restart these nodes one at a time.",
        .command = "systemctl restart greyd && greyctl cluster wait",
-       .run_on = pending.front()});
+       .run_on = pending.front(),
+       .stops = Stops::named_nodes});
 }
 
 void add_unfinalized_upgrade(const Documents& documents, const std::vector<NodeReport>& nodes,
@@ -161,7 +163,8 @@ CheckResult check_versions(const Documents& documents) {
          .nodes = versions.outliers(),
          .cause = "The nodes run different versions: " + versions.text() + ".",
          .remedy = "Finish the rolling upgrade, one node at a time.",
-         .command = "greyctl cluster members"});
+         .command = "greyctl cluster members",
+         .stops = Stops::any_node});
   } else {
     add_plugin_differences(nodes, &result);
     if (result.unknown.empty()) add_unfinalized_upgrade(documents, nodes, &result);
@@ -200,7 +203,8 @@ CheckResult check_config(const Documents& documents) {
          .remedy = std::string(must_match ? "Use" : "Unless that is intended, use") +
                    " the same value on all nodes: edit grey.yaml, check it and restart the node.",
          .command = "greyctl config check",
-         .run_on = values.outliers().front()});
+         .run_on = values.outliers().front(),
+         .stops = Stops::named_nodes});
   }
   result.summary = "no differences in " + counted(keys.size() - hidden, "setting");
   if (hidden != 0) result.summary += "; " + counted(hidden, "hidden setting") + " not compared";

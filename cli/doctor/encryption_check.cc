@@ -40,7 +40,8 @@ void add_unencrypted_files(const boost::json::array& nodes, CheckResult* result)
   Finding off{.id = "encryption.node_off",
               .cause = "Other members encrypt their data, but encryption at rest is off",
               .remedy = "Set security.encryption.key_provider, and restart one node at a time.",
-              .command = kEncryptionStatusCommand};
+              .command = kEncryptionStatusCommand,
+              .stops = Stops::named_nodes};
   Finding plaintext{.id = "encryption.plaintext",
                     .cause = "Plaintext from before encryption was enabled remains",
                     .remedy = "Rewrite the files.",
@@ -131,7 +132,8 @@ void add_plaintext_links(const Documents& documents, CheckResult* result) {
   Finding finding{.id = "encryption.peer_links",
                   .cause = "Peer links carry keys and values in plaintext, because TLS is off",
                   .remedy = "Create certificates, and set security.tls.enabled on all nodes.",
-                  .command = "greyctl certs create --help"};
+                  .command = "greyctl certs create --help",
+                  .stops = Stops::any_node};
   for (const NodeReport& node : nodes_reporting(documents, "config", result)) {
     if (config_value(node, "security.tls.enabled", "false") != "true")
       finding.nodes.push_back(node.id);

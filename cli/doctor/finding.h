@@ -10,6 +10,9 @@ namespace greyctl::doctor {
 // Advice does not change the exit status.
 enum class Severity { advice, warning, critical };
 
+// The running nodes that a remedy asks to stop, restart or replace.
+enum class Stops { nothing, named_nodes, any_node };
+
 struct Finding {
   std::string id;  // "CHECK.KIND". Scripts depend on it.
   Severity severity = Severity::warning;
@@ -21,6 +24,7 @@ struct Finding {
   // report appends the caller's connection flags.
   std::string run_on = {};
   std::string status_id = {};  // Of "status.problem": its id in the cluster's status, if any.
+  Stops stops = Stops::nothing;
 };
 
 // A check has passed if it has no findings and nothing is unknown or inconclusive.

@@ -60,7 +60,8 @@ std::optional<Finding> disk_latency_finding(const NodeReport& node) {
                   .cause = "",
                   .remedy = "Look for other load on the disk, or move the node to a faster one.",
                   .command = "vmstat -d 1 5",
-                  .run_on = node.id};
+                  .run_on = node.id,
+                  .stops = Stops::named_nodes};
   if (is_true(disk, "failed") || is_true(disk, "hung")) {
     const bool failed = is_true(disk, "failed");
     finding.id = failed ? "disk_latency.failed" : "disk_latency.hung";
@@ -96,7 +97,8 @@ std::optional<Finding> file_limit_finding(const NodeReport& node, double open, d
                             whole_text(std::max(kRecommendedFileLimit, 2 * limit)) +
                             " and restart the node.",
                   .command = "systemctl edit greyd",
-                  .run_on = node.id};
+                  .run_on = node.id,
+                  .stops = Stops::named_nodes};
   if (refused > 0) {
     finding.cause += " Connections refused since it started: " + whole_text(refused) + ".";
   }

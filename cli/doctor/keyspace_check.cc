@@ -57,7 +57,8 @@ std::optional<Finding> service_finding(const boost::json::value& keyspace,
                  .remedy = port.empty() ? "Give it a port. A backup does not contain the ports."
                                         : "Add etcd to plugins.api, and restart the nodes in turn.",
                  .command = "greyctl etcd keyspace create " + shell_word(name) + " --port " +
-                            (port.empty() ? "PORT" : shell_word(port))};
+                            (port.empty() ? "PORT" : shell_word(port)),
+                 .stops = port.empty() ? Stops::nothing : Stops::any_node};
 }
 
 Finding hidden_keys_finding(double count, bool is_complete) {

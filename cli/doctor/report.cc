@@ -5,6 +5,7 @@
 #include <map>
 
 #include "doctor/phrases.h"
+#include "doctor/stop_guard.h"
 #include "table.h"
 
 namespace greyctl::doctor {
@@ -18,6 +19,12 @@ const char* severity_name(Severity severity) {
 Style severity_style(Severity severity) {
   if (severity == Severity::critical) return Style::bad;
   return severity == Severity::warning ? Style::warning : Style::bold;
+}
+
+// A fault of replicas outranks other warnings.
+std::pair<Severity, bool> urgency_of(const Finding& finding) {
+  return {finding.severity,
+          finding.severity == Severity::warning && finding.status_id.starts_with("replicas.")};
 }
 
 bool has_passed(const CheckResult& check) {
@@ -47,16 +54,15 @@ void print_diagnosis(std::ostream& out, const Finding& finding, bool colour) {
 Report::Report(const Documents& documents, BackupAgeLimit max_backup_age,
                const std::string& connection_flags)
     : checks_(run_checks(documents, max_backup_age)) {
-  for (const Severity severity : {Severity::critical, Severity::warning, Severity::advice}) {
-    for (const CheckResult& check : checks_) {
-      for (const Finding& finding : check.findings) {
-        if (finding.severity != severity) continue;
-        findings_.push_back(finding);
-        if (finding.run_on.empty()) findings_.back().command += connection_flags;
-        if (severity != Severity::advice) ++faults_;
-      }
+  for (const CheckResult& check : checks_) {
+    for (Finding finding : check.findings) {
+      guard_remedy(documents.status.body, &finding);
+      if (finding.run_on.empty()) finding.command += connection_flags;
+      if (finding.severity != Severity::advice) ++faults_;
+      findings_.push_back(std::move(finding));
     }
   }
+  std::ranges::stable_sort(findings_, std::greater(), urgency_of);
   for (const DocumentSource& source : kDocumentSources) {
     if (!(documents.*source.document).error.empty()) is_complete_ = false;
   }

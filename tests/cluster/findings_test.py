@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """The findings of /v1/cluster/status, and their table of remedies."""
+import json
 import pathlib
 import re
+import signal
 import subprocess
 import time
 
@@ -31,6 +33,30 @@ class Findings(AccessTest):
         third.start()
         wait_until(lambda: not first.document("/v1/cluster/status")["findings"], PATIENCE_S, "no findings")
 
+    def test_a_restart_is_advised_only_while_it_is_safe(self):
+        first, _, third = self.start_cluster(3, 2).nodes
+        with open(first.config_file, "a", encoding="utf-8") as file:
+            file.write("limits: {key: 1KiB}\n")
+        first.process.send_signal(signal.SIGHUP)
+
+        def status():
+            return first.document("/v1/cluster/status")
+
+        def advises_restart(document):
+            return any("restart" in each["command"] for each in document["findings"])
+
+        wait_until(lambda: advises_restart(status()), PATIENCE_S, status)
+        third.kill()
+        at_once = status()
+        doctor = subprocess.run([Settings.greyctl(), "doctor", "-o", "json"], env=first.environment(),
+                                capture_output=True, timeout=PATIENCE_S, check=False)
+        for document in (at_once, json.loads(doctor.stdout)):
+            self.assertFalse(advises_restart(document), document)
+            self.assertEqual(document["findings"][0]["id"], "nodes.no_response")
+        self.assertRegex("\n".join(at_once["problems"]), "need a restart.*Keep node-1 running")
+        third.start()
+        wait_until(lambda: advises_restart(status()), PATIENCE_S, status)
+
     def test_every_id_is_documented_with_its_severity(self):
         page = pathlib.Path(SOURCE_DIR, "docs/troubleshooting.md").read_text()
         section = page.split("## Status findings")[1].split("\n## ")[0]
@@ -38,7 +64,7 @@ class Findings(AccessTest):
                          re.findall(r'\{problemcode::\w+,\s+"(\S+)",\s+k(\w+)', TABLE.lower()))
 
     def test_remedies_name_real_commands(self):
-        commands = set(re.findall(r'"(greyctl [^"]+)"[};]', TABLE))
+        commands = set(re.findall(r'"(greyctl [^"]+)"(?:[};]|,\s+kStopsNode)', TABLE))
         self.assertTrue(commands)
         for command in commands:
             words = re.match(r"greyctl((?: [a-z][a-z-]*)+)", command)[1].split()

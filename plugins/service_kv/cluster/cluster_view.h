@@ -41,6 +41,7 @@ struct ClusterView {
   // This node refuses writes and linearizable reads until the control group confirms its rules.
   bool rules_unconfirmed = false;
   std::vector<Problem> problems;  // empty after Gatherer::gather_locally()
+  std::map<uint32_t, std::string> stop_warnings;  // by node; likewise
 };
 
 // What the reports say together about one group.

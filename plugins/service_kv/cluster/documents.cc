@@ -9,6 +9,7 @@
 #include "cluster/document_values.h"
 #include "cluster/findings.h"
 #include "cluster/observe.h"
+#include "cluster/stop_safety.h"
 #include "cluster/usage_totals.h"
 #include "control/what_if.h"
 #include "layout/placement.h"
@@ -109,6 +110,7 @@ Document status_document(const ClusterView& view) {
   out["shards"] = std::move(shards);
   out["problems"] = problem_messages(view, /*with_data=*/true);
   out["findings"] = problem_findings(view);
+  out["stop_warnings"] = describe_stop_warnings(view);
   json::array notices;
   add_notices(view, &notices);
   if (std::string text = unused_level(view); !text.empty()) notices.emplace_back(std::move(text));

@@ -230,6 +230,26 @@ class ProblemFinder {
   std::vector<Problem> found_;
 };
 
+int problem_rank(const Problem& problem) {
+  if (problem_kind(problem.code).severity == ProblemKind::Severity::critical) return 0;
+  const bool affects_service = problem.code <= ProblemCode::stopping ||
+                               problem.code == ProblemCode::split_brain || !problem.groups.empty();
+  return affects_service ? 1 : 2;
+}
+
+// Any command on the node, except reading its log, may stop it or need it stopped.
+void postpone_remedy(const Problem& problem, boost::json::object* finding) {
+  const ProblemKind& kind = problem_kind(problem.code);
+  if (kind.run_on == ProblemKind::RunOn::client ||
+      std::string_view(kind.command).starts_with("journalctl ")) {
+    (*finding)["remedy"] = problem.stop_warning + " " + kind.remedy;
+    return;
+  }
+  (*finding)["remedy"] = problem.stop_warning + " Only then: " + kind.remedy;
+  (*finding)["command"] = "greyctl cluster replication";
+  (*finding)["run_on"] = nullptr;
+}
+
 boost::json::object problem_finding(const ClusterView& view, const Problem& problem) {
   const ProblemKind& kind = problem_kind(problem.code);
   boost::json::array nodes;
@@ -252,6 +272,7 @@ boost::json::object problem_finding(const ClusterView& view, const Problem& prob
   out["command"] = kind.command;
   out["run_on"] = nullptr;
   if (kind.run_on == ProblemKind::RunOn::node && !nodes.empty()) out["run_on"] = nodes.front();
+  if (!problem.stop_warning.empty()) postpone_remedy(problem, &out);
   return out;
 }
 
@@ -261,12 +282,17 @@ std::vector<Problem> find_problems(const ClusterView& view) {
   return ProblemFinder(view).find();
 }
 
+void sort_worst_first(std::vector<Problem>* problems) {
+  std::ranges::stable_sort(*problems, {}, problem_rank);
+}
+
 boost::json::array problem_messages(const ClusterView& view, bool with_data) {
+  std::set<std::string_view> seen;
   boost::json::array out;
   for (const Problem& problem : view.problems) {
     if (concerns_data(problem.code) && !with_data) continue;
     // A replica with two problems describes both in one message.
-    if (out.empty() || out.back() != problem.message.c_str()) out.emplace_back(problem.message);
+    if (seen.insert(problem.message).second) out.emplace_back(problem.message);
   }
   return out;
 }

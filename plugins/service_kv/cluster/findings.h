@@ -11,6 +11,9 @@ namespace grey::kv {
 
 // Leaves `since_ms` at 0.
 std::vector<Problem> find_problems(const ClusterView& view);
+// Critical problems, then warnings about replicas or about why this node does not serve, then the
+// rest. Within each class, causes stay before their effects.
+void sort_worst_first(std::vector<Problem>* problems);
 
 // `view.problems` as the fields `problems` and `findings` of the status. `with_data` includes the
 // problems of backups, keyspaces and quotas.

@@ -4,6 +4,7 @@
 
 #include "cluster/problem_history.h"
 #include "cluster/replica_problems.h"
+#include "cluster/stop_safety.h"
 #include "testing/service_fixture.h"
 
 namespace grey::kv {
@@ -87,6 +88,71 @@ TEST(FindingsTest, TheStateDependsOnIdsAndIsCautiousWithoutThem) {
   EXPECT_EQ(state_of(view, {group}), ClusterState::healthy);
   leader.problem_ids.emplace_back("transactions.stuck_locks");
   EXPECT_EQ(state_of(view, {group}), ClusterState::degraded);
+}
+
+// Node 1 leads the control group and one shard, and every node votes in both.
+ClusterView view_of_voters(uint32_t count) {
+  auto control = std::make_shared<ControlState>();
+  control->cluster.shards = 1;
+  control->cluster.replication_factor = count;
+  control->groups.resize(2);
+  ClusterView view;
+  view.topology = make_topology({}, control, 1, 1);
+  for (uint32_t node = 1; node <= count; ++node) {
+    view.reports[node].number = node;
+    for (uint32_t group = 0; group < 2; ++group) {
+      GroupReport& report = view.reports[node].groups.emplace_back();
+      report.group = group;
+      report.role = node == 1 ? GroupRole::leader : GroupRole::follower;
+      report.quorum_reachable = report.installed = true;
+      view.reports[1].groups[group].replicas.push_back(
+          {node, node, ReplicaRole::voter, ReplicaProgress::replicate, true, 0});
+    }
+  }
+  return view;
+}
+
+std::string needed_nodes(ClusterView view) {
+  add_stop_warnings(&view);
+  std::string numbers;
+  for (const auto& [node, warning] : view.stop_warnings) numbers += std::to_string(node);
+  return numbers;
+}
+
+TEST(FindingsTest, ANodeMustKeepRunningIfTheOthersAreNoQuorum) {
+  EXPECT_EQ(needed_nodes(view_of_voters(2)), "12");
+  ClusterView view = view_of_voters(5);
+  view.reports.erase(5);
+  EXPECT_EQ(needed_nodes(view), "");
+  view.reports[4].groups[1].no_space = true;
+  EXPECT_EQ(needed_nodes(view), "123");
+  view = view_of_voters(3);
+  view.reports[3].groups[1].role = GroupRole::failed;
+  EXPECT_EQ(needed_nodes(view), "12") << "the failed node may be stopped for its repair";
+  view = view_of_voters(3);
+  view.reports[1].groups[1].replicas[1].role = ReplicaRole::outgoing;
+  EXPECT_EQ(needed_nodes(view), "13");
+}
+
+TEST(FindingsTest, ARelayOrTheSourceOfARolledBackNodeMustKeepRunning) {
+  for (const ProblemCode code : {ProblemCode::relayed, ProblemCode::rolled_back}) {
+    ClusterView view = view_of_voters(5);
+    view.reports[2].groups[1].installed = false;
+    view.problems = {{code, "any text", {2}, {1}}};
+    EXPECT_EQ(needed_nodes(view), "1345");
+  }
+}
+
+TEST(FindingsTest, NoKindOfProblemHasACommandThatStopsANeededNode) {
+  ClusterView view = view_of_voters(2);
+  for (int code = 0; code < static_cast<int>(ProblemCode::count); ++code) {
+    view.problems.push_back({static_cast<ProblemCode>(code), "any text", {1}});
+  }
+  add_stop_warnings(&view);
+  for (const boost::json::value& finding : problem_findings(view)) {
+    EXPECT_THAT(finding.at("command").as_string().c_str(),
+                ::testing::Not(::testing::ContainsRegex("restart|stop|repair|remove|replace")));
+  }
 }
 
 TEST(FindingsTest, NoticesAreClassifiedByTopic) {

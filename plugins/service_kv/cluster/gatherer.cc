@@ -5,6 +5,7 @@
 #include "cluster/findings.h"
 #include "cluster/replica_problems.h"
 #include "cluster/settings_notices.h"
+#include "cluster/stop_safety.h"
 #include "cluster/usage_estimator.h"
 #include "grey/peer_directory.h"
 #include "grey/peers.h"
@@ -147,6 +148,8 @@ Async<ClusterView> Gatherer::ask_all() {
   view.problems = find_problems(view);
   if (view.topology && add_quotas_) add_quotas_(&view.problems);
   history_.stamp(&view.problems, view.as_of_ms);
+  sort_worst_first(&view.problems);
+  add_stop_warnings(&view);
   co_return view;
 }
 

@@ -10,6 +10,7 @@ constexpr auto kWarning = ProblemKind::Severity::warning;
 constexpr auto kCritical = ProblemKind::Severity::critical;
 constexpr auto kOnClient = ProblemKind::RunOn::client;
 constexpr auto kOnNode = ProblemKind::RunOn::node;
+constexpr bool kStopsNode = true;
 constexpr char kJournalCommand[] = "journalctl -u greyd -n 50 --no-pager";
 constexpr char kRepairPreviewCommand[] = "greyctl repair --data-dir /var/lib/grey --dry-run";
 
@@ -33,7 +34,7 @@ constexpr ProblemKind kProblemKinds[] = {
      "The node is catching up from the other replicas. Keep them running until it is done.",
      kOnClient, "greyctl cluster wait --limit 1h"},
     {ProblemCode::node_other, "node.problem", kWarning, "The node's log has the details.", kOnNode,
-     kJournalCommand},
+     kJournalCommand, kStopsNode},
     {ProblemCode::no_response, "nodes.no_response", kCritical,
      "Check that greyd is running and reachable. If the node is permanently lost and the cluster "
      "still has a quorum, replace or force-remove it.",
@@ -49,7 +50,7 @@ constexpr ProblemKind kProblemKinds[] = {
      kOnClient, "greyctl cluster members"},
     {ProblemCode::members_outdated, "members.outdated", kWarning,
      "Add a current member to the node's cluster.bootstrap_peers, then restart it.", kOnNode,
-     "systemctl restart greyd"},
+     "systemctl restart greyd", kStopsNode},
     {ProblemCode::split_brain, "members.split_brain", kWarning,
      "Keep clients away from the node that is alone. Compare the cluster id on both sides before "
      "emptying any data directory.",
@@ -69,14 +70,14 @@ constexpr ProblemKind kProblemKinds[] = {
      kOnClient, "greyctl cluster wait --limit 1h"},
     {ProblemCode::corrupt, "replicas.corrupt", kWarning,
      "The replica is rebuilt from the others. Keep them running, and check the node's disk.",
-     kOnClient, "greyctl cluster wait --limit 1h"},
+     kOnClient, "greyctl cluster wait --limit 1h", kStopsNode},
     {ProblemCode::no_intact_replica, "replicas.no_intact_copy", kCritical,
      "Start any nodes that are down. If that does not help, stop this node's greyd and preview a "
      "repair, one node at a time.",
-     kOnNode, kRepairPreviewCommand},
+     kOnNode, kRepairPreviewCommand, kStopsNode},
     {ProblemCode::failed, "replicas.failed", kWarning,
      "Check the node's disk and log. Then stop its greyd and preview a repair, one node at a time.",
-     kOnNode, kRepairPreviewCommand},
+     kOnNode, kRepairPreviewCommand, kStopsNode},
     {ProblemCode::diverged, "replicas.diverged", kWarning,
      "Compare the replicas again. One that differs from the majority is rebuilt.", kOnClient,
      "greyctl cluster verify"},
@@ -84,9 +85,10 @@ constexpr ProblemKind kProblemKinds[] = {
      "Add disk space or delete keys; writes resume automatically. Doctor names the full disks.",
      kOnClient, "greyctl doctor"},
     {ProblemCode::impaired, "replicas.impaired", kWarning,
-     "Check the node's disk. Its log has the details.", kOnNode, kJournalCommand},
+     "Check the node's disk. Its log has the details.", kOnNode, kJournalCommand, kStopsNode},
     {ProblemCode::unclassified, "replicas.unclassified", kWarning,
-     "Do what the message says. The node's log has the details.", kOnNode, kJournalCommand},
+     "Do what the message says. The node's log has the details.", kOnNode, kJournalCommand,
+     kStopsNode},
     {ProblemCode::stuck_locks, "transactions.stuck_locks", kWarning,
      "The shard that decides these transactions cannot commit. The locks are resolved once its "
      "nodes are back and have disk space.",
@@ -102,7 +104,7 @@ constexpr ProblemKind kProblemKinds[] = {
     {ProblemCode::slow_disk, "disk_latency.slow", kWarning,
      "Look for disk errors and for other users of the disk. Replace the node if the disk is "
      "failing.",
-     kOnNode, "journalctl -k -p warning -n 100"},
+     kOnNode, "journalctl -k -p warning -n 100", kStopsNode},
     {ProblemCode::certificate_reload, "certificates.reload_failed", kWarning,
      "The node still uses its previous certificate. Correct the file and reload.", kOnNode,
      "systemctl reload greyd"},
@@ -113,7 +115,7 @@ constexpr ProblemKind kProblemKinds[] = {
      "Install a current revocation list and reload.", kOnNode, "systemctl reload greyd"},
     {ProblemCode::restart_pending, "versions.restart_pending", kWarning,
      "Restart the named nodes one at a time, and wait for a healthy cluster in between.", kOnNode,
-     "systemctl restart greyd"},
+     "systemctl restart greyd", kStopsNode},
     {ProblemCode::zone_down, "zones.down", kCritical,
      "Check the zone's power and network. Its nodes rejoin automatically when they are back.",
      kOnClient, "greyctl cluster members"},
@@ -147,7 +149,7 @@ constexpr ProblemKind kProblemKinds[] = {
     {ProblemCode::config_restart, "config.restart_pending", kWarning,
      "Restart the named nodes one at a time, and wait for a healthy cluster in between. To keep "
      "the running settings, revert the file and reload.",
-     kOnNode, "systemctl restart greyd"},
+     kOnNode, "systemctl restart greyd", kStopsNode},
 };
 
 constexpr bool has_every_code_in_order() {

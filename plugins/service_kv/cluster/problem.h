@@ -66,6 +66,8 @@ struct ProblemKind {
   const char* remedy;
   RunOn run_on;  // A client's command is a greyctl command that accepts connection flags.
   const char* command;
+  // The remedy or the message may ask to stop, restart, repair or replace a running member.
+  bool stops_node = false;
 };
 
 struct Problem {
@@ -74,6 +76,7 @@ struct Problem {
   std::set<uint32_t> nodes = {};  // Member numbers; 0 is this node while it is not a member.
   std::set<uint32_t> groups = {};
   uint64_t since_ms = 0;
+  std::string stop_warning = {};  // Why the remedy must wait; see stop_safety.h.
 };
 
 // The topic of the notice that a node reports while it cannot confirm its access rules.
