@@ -90,6 +90,53 @@ class CreateTest(CertsTest):
         self.assertEqual(self.contents(), {})
 
 
+class RenewTest(CertsTest):
+    def setUp(self):
+        super().setUp()
+        self.create("node-1.test,balancer.test,10.0.0.1", "--client", "Shop")
+
+    def certs(self, line, code=0):
+        result = subprocess.run([os.path.abspath(GREYCTL), "certs", *line.split()], cwd=self.folder,
+                                capture_output=True, text=True, check=False)
+        self.assertEqual(result.returncode, code, result.stderr)
+        return result.stderr
+
+    def identity(self, file):
+        return subprocess.check_output(["openssl", "x509", "-in", self.path(file), "-noout", "-subject", "-ext",
+                                        "subjectAltName,extendedKeyUsage"], text=True)
+
+    def test_keeps_subject_names_and_purposes_under_either_ca(self):
+        openssl(self.folder, "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "app.key", "-out", "app.crt",
+                "-subj", "/O=Shop/CN=app", "-addext", "basicConstraints=CA:FALSE",
+                "-addext", "subjectAltName=URI:spiffe://shop/app,DNS:app.test")
+        self.certs("create --output next")
+        for directory, authority in (("renewed", "ca.crt"), ("next", "next/ca.crt")):
+            self.certs(f"renew node-1.crt Shop.crt app.crt --output {directory}")
+            for file in ("node-1.crt", "Shop.crt", "app.crt"):
+                self.assertEqual(self.identity(f"{directory}/{file}"), self.identity(file))
+                openssl(self.folder, "verify", "-x509_strict", "-CAfile", authority, f"{directory}/{file}")
+
+    def test_a_refusal_writes_nothing(self):
+        before = self.contents()
+        for rest, code in (("", 2), ("--output .", 1), ("ca.crt --output new", 1), ("none.crt --output new", 1),
+                           ("Shop.key --output new", 1), ("./node-1.crt --output new", 2)):
+            self.certs(f"renew node-1.crt {rest}", code)
+            self.assertEqual(self.contents(), before)
+
+    def test_create_loses_no_name_silently(self):
+        for directory in ("same", "exact", "listed"):
+            os.mkdir(self.path(directory))
+            for file in ("ca.crt", "ca.key"):
+                os.link(self.path(file), self.path(f"{directory}/{file}"))
+        self.certs("create --output same node-1.test")
+        self.assertEqual(self.identity("same/node-1.crt"), self.identity("node-1.crt"))
+        self.assertEqual(self.certs("create --output exact node-1.test --exact-names"), "")
+        self.assertRegex(self.certs("create --output listed node-1.test,10.0.0.2"), "lacks.*balancer.test")
+        self.assertRegex(self.certs("create --output other-ca node-1.test"), "lacks.*balancer.test")
+        for directory in ("exact", "listed", "other-ca"):
+            self.assertNotIn("balancer", self.identity(f"{directory}/node-1.crt"))
+
+
 class StatusTest(CertsTest):
     def status(self, *words, env=None):
         result = run("certs", "status", *words, "-o", "json", env=env)

@@ -57,8 +57,8 @@ void set_random_serial(X509* certificate) {
   require(BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr);
 }
 
-// Version 3, without extensions and signature.
-X509Ptr blank(EVP_PKEY* key, const std::string& common_name, uint64_t days, uint64_t now_ms) {
+// Version 3, without names, extensions and signature.
+X509Ptr blank(EVP_PKEY* key, uint64_t days, uint64_t now_ms) {
   X509Ptr certificate(X509_new());
   require(certificate != nullptr);
   X509* const made = certificate.get();
@@ -66,10 +66,13 @@ X509Ptr blank(EVP_PKEY* key, const std::string& common_name, uint64_t days, uint
   require(X509_set_version(made, X509_VERSION_3) == 1 && X509_set_pubkey(made, key) == 1);
   ASN1_TIME_set(X509_getm_notBefore(made), static_cast<time_t>((now_ms - kSlackMs) / 1000));
   ASN1_TIME_set(X509_getm_notAfter(made), static_cast<time_t>((now_ms + days * kDayMs) / 1000));
+  return certificate;
+}
+
+void set_common_name(X509* made, const std::string& common_name) {
   require(X509_NAME_add_entry_by_txt(X509_get_subject_name(made), "CN", MBSTRING_UTF8,
                                      reinterpret_cast<const uint8_t*>(common_name.c_str()), -1, -1,
                                      0) == 1);
-  return certificate;
 }
 
 // `value` as openssl.cnf would have it.
@@ -109,8 +112,9 @@ PemPair Issuer::create(uint64_t now_ms) {
     name += "0123456789abcdef"[byte & 15];
   }
   const KeyPtr key = new_key();
-  const X509Ptr certificate = blank(key.get(), name, kAuthorityDays, now_ms);
+  const X509Ptr certificate = blank(key.get(), kAuthorityDays, now_ms);
   X509* const made = certificate.get();
+  set_common_name(made, name);
   require(X509_set_issuer_name(made, X509_get_subject_name(made)) == 1);
   extend(made, made, NID_basic_constraints, "critical,CA:TRUE");
   extend(made, made, NID_key_usage, "critical,keyCertSign,cRLSign");
@@ -133,28 +137,54 @@ Issuer::Issuer(const PemPair& files, uint64_t now_ms) {
 }
 
 PemPair Issuer::issue(const Subject& subject, uint64_t days, uint64_t now_ms) const {
+  const auto describe = [&subject, issuer = authority_->certificate()](X509* made) {
+    set_common_name(made, common_name_of(subject.names.front()));
+    // Nodes dial one another, so they are clients as well.
+    extend(made, issuer, NID_ext_key_usage,
+           subject.is_client ? "clientAuth" : "serverAuth,clientAuth");
+    if (!subject.is_client) {
+      extend(made, issuer, NID_subject_alt_name, alternative_names(subject.names));
+    }
+  };
+  return sign(describe, days, now_ms);
+}
+
+PemPair Issuer::renew(const X509* previous, uint64_t days, uint64_t now_ms) const {
+  const auto describe = [previous](X509* made) {
+    require(X509_set_subject_name(made, X509_get_subject_name(previous)) == 1);
+    for (const int nid : {NID_ext_key_usage, NID_subject_alt_name}) {
+      const int index = X509_get_ext_by_NID(previous, nid, -1);
+      if (index >= 0) require(X509_add_ext(made, X509_get_ext(previous, index), -1) == 1);
+    }
+  };
+  return sign(describe, days, now_ms);
+}
+
+bool Issuer::has_signed(X509* certificate) const {
+  const bool is_valid = X509_verify(certificate, authority_->key()) == 1;
+  ERR_clear_error();
+  return is_valid;
+}
+
+PemPair Issuer::sign(const std::function<void(X509*)>& describe, uint64_t days,
+                     uint64_t now_ms) const {
   if (now_ms + days * kDayMs > info().expires_ms) {
     throw Failure(kFailed, "the CA in ca.crt expires on " + date_text(info().expires_ms) +
                                ", before the new certificates would; reduce --days or create a new "
                                "CA in another directory");
   }
   const KeyPtr key = new_key();
-  const X509Ptr certificate = blank(key.get(), common_name_of(subject.names.front()), days, now_ms);
+  const X509Ptr certificate = blank(key.get(), days, now_ms);
   X509* const made = certificate.get();
   X509* const issuer = authority_->certificate();
   require(X509_set_issuer_name(made, X509_get_subject_name(issuer)) == 1);
   extend(made, issuer, NID_basic_constraints, "critical,CA:FALSE");
   extend(made, issuer, NID_key_usage, "critical,digitalSignature");
-  // Nodes dial one another, so they are clients as well.
-  extend(made, issuer, NID_ext_key_usage,
-         subject.is_client ? "clientAuth" : "serverAuth,clientAuth");
   extend(made, issuer, NID_subject_key_identifier, "hash");
   if (X509_get0_subject_key_id(issuer)) {
     extend(made, issuer, NID_authority_key_identifier, "keyid");
   }
-  if (!subject.is_client) {
-    extend(made, issuer, NID_subject_alt_name, alternative_names(subject.names));
-  }
+  describe(made);
   require(X509_sign(made, authority_->key(), EVP_sha256()) > 0);
   return {pem_of(made), pem_of(key.get())};
 }

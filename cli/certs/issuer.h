@@ -3,6 +3,7 @@
 #define GREY_CLI_CERTS_ISSUER_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -35,10 +36,16 @@ class Issuer {
 
   // Throws Failure when the authority would expire before the certificate.
   PemPair issue(const Subject& subject, uint64_t days, uint64_t now_ms) const;
+  // Likewise, with a new key and the subject, alternative names and purposes of `previous`.
+  PemPair renew(const X509* previous, uint64_t days, uint64_t now_ms) const;
+  bool has_signed(X509* certificate) const;
 
   const grey::credentials::CertificateInfo& info() const { return authority_->info(); }
 
  private:
+  // `describe` adds the names and purposes.
+  PemPair sign(const std::function<void(X509*)>& describe, uint64_t days, uint64_t now_ms) const;
+
   std::shared_ptr<const grey::credentials::Credentials> authority_;
 };
 

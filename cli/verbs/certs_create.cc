@@ -1,34 +1,21 @@
 #include <algorithm>
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/asio/ip/address.hpp>
-#include <boost/json.hpp>
-#include <charconv>
 #include <filesystem>
 #include <limits>
 #include <map>
 
-#include "certs/issuer.h"
+#include "certs/issuing.h"
 #include "certs/view.h"
 #include "clock.h"
 #include "context.h"
 #include "encoding.h"
 #include "failure.h"
 #include "new_files.h"
-#include "read_file.h"
-#include "table.h"
 #include "verbs/verbs.h"
 
 namespace greyctl {
 namespace {
-
-namespace json = boost::json;
-using grey::credentials::CertificateInfo;
-
-constexpr uint64_t kUsualDays = 365;
-
-struct Made {
-  std::string path;  // Of its files, without .crt and .key.
-  CertificateInfo info;
-};
 
 [[noreturn]] void refuse(const std::string& name, const std::string& why) {
   throw Failure(kUsage, "'" + escape_for_display(name) + "' " + why);
@@ -98,74 +85,45 @@ std::map<std::string, Subject> subjects_of(const Context& context) {
   return by_file;
 }
 
-// Null when nobody asks for a number.
-std::optional<uint64_t> days_of(const Context& context) {
-  if (!context.has("days")) return std::nullopt;
-  const std::string text = *context.flag("days");
-  uint64_t days = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), days);
-  if (error != std::errc{} || end != text.data() + text.size() || days == 0 || days > 3650) {
-    refuse(text, "is not a number of days from 1 to 3650");
-  }
-  return days;
-}
-
-// Empty when there is none in the directory.
-PemPair existing_authority(const std::filesystem::path& directory) {
-  const FileText certificate = read_file(directory / "ca.crt");
-  const FileText key = read_file(directory / "ca.key");
-  if (certificate.is_missing && key.is_missing) return {};
-  for (const auto& [name, file] : {std::pair("ca.crt", &certificate), {"ca.key", &key}}) {
-    if (file->error.empty()) continue;
-    throw Failure(kFailed, "'" + escape_for_display((directory / name).string()) +
-                               "' cannot be read: " + file->error +
-                               "; signing needs both ca.crt and ca.key");
-  }
-  return {certificate.text, key.text};
-}
-
-void print(const Context& context, const std::vector<Made>& all) {
-  if (context.json()) {
-    json::array certificates;
-    for (const Made& made : all) {
-      json::object object = json_of(made.info);
-      object["cert_file"] = made.path + ".crt";
-      object["key_file"] = made.path + ".key";
-      certificates.push_back(std::move(object));
-    }
-    context.out() << json::object{{"created", certificates}, {"changed", !all.empty()}} << '\n';
-    return;
-  }
-  if (all.empty()) {
-    context.out() << "The certificates exist; nothing was changed.\n";
-    return;
-  }
-  Table table({"CERTIFICATE", "KEY", "FOR", "EXPIRES"});
-  for (const Made& made : all) {
-    const std::string names = listed(made.info.names);
-    table.add_row({escape_for_display(made.path + ".crt"), escape_for_display(made.path + ".key"),
-                   escape_for_display(names.empty() ? made.info.subject : names),
-                   grey::credentials::date_text(made.info.expires_ms)});
-  }
-  table.print(context.out(), context.colour());
-}
-
 // Half a pair counts as missing, so that refuse_existing() reports it.
 bool has_pair(const std::filesystem::path& directory, const std::string& name) {
   return std::filesystem::exists(directory / (name + ".crt")) &&
          std::filesystem::exists(directory / (name + ".key"));
 }
 
+// A node's previous certificate in the working directory, if the new one would lose some of its
+// names. Only warns if the caller has listed names, or if this CA has never approved those.
+grey::credentials::X509Ptr certificate_to_renew(const Context& context, const Issuer& issuer,
+                                                const std::string& file, const Subject& subject) {
+  if (subject.is_client || context.has("exact-names")) return nullptr;
+  std::string ignored;
+  auto previous = read_leaf_certificate(file, &ignored);
+  if (!previous) return nullptr;
+  std::vector<std::string> lost = grey::credentials::describe_certificate(previous.get()).names;
+  size_t shared = 0;
+  for (const std::string& name : subject.names)
+    shared += std::erase(lost, boost::to_lower_copy(name));
+  if (shared == 0 || lost.empty()) return nullptr;
+  const std::string names = " names of ./" + file + ": " + escape_for_display(listed(lost));
+  if (subject.names.size() == 1 && issuer.has_signed(previous.get())) {
+    context.err() << "greyctl: keeping the other" << names << "; --exact-names omits them\n";
+    return previous;
+  }
+  context.err() << "greyctl: warning: the new certificate lacks these" << names
+                << "; 'greyctl certs renew' keeps them\n";
+  return nullptr;
+}
+
 int certs_create(Context& context) {
   const std::filesystem::path directory = context.flag("output").value_or(".");
   std::map<std::string, Subject> subjects = subjects_of(context);
-  const std::optional<uint64_t> wanted_days = days_of(context);
+  const std::optional<uint64_t> wanted_days = requested_days(context);
   const uint64_t now = now_ms();
   // Without ca.crt, existing certificates belong to another CA. ca.key may have been moved away.
   if (context.has("if-absent") && std::filesystem::exists(directory / "ca.crt")) {
     std::erase_if(subjects, [&](const auto& each) { return has_pair(directory, each.first); });
     if (subjects.empty()) {
-      print(context, {});
+      IssuedFiles(directory).print(context);
       return kDone;
     }
   }
@@ -181,26 +139,17 @@ int certs_create(Context& context) {
   }
   refuse_existing(paths);
 
-  std::vector<NewFile> files;
-  std::vector<Made> all;
-  const auto add = [&](const std::string& name, const PemPair& pair) {
-    const std::string path = (directory / name).lexically_normal();
-    files.push_back({path + ".key", pair.key, true});
-    files.push_back({path + ".crt", pair.certificate, false});
-    std::string error;
-    const auto made = grey::credentials::parse_certificates(pair.certificate, &error);
-    all.push_back({path, grey::credentials::describe_certificate(made.front().get())});
-  };
-  if (is_new) add("ca", authority = Issuer::create(now));
+  IssuedFiles files(directory);
+  if (is_new) files.add("ca", authority = Issuer::create(now));
   const Issuer issuer(authority, now);
-  // An authority made for a year has signed nothing that lasts as long, once it is a day old.
-  const uint64_t left = std::max<uint64_t>((issuer.info().expires_ms - now) / kDayMs, 1);
-  const uint64_t days = wanted_days.value_or(std::min(left, kUsualDays));
-  for (const auto& [name, subject] : subjects) add(name, issuer.issue(subject, days, now));
-  std::error_code ignored;  // Writing tells.
-  std::filesystem::create_directories(directory, ignored);
-  write_new_files(files);
-  print(context, all);
+  const uint64_t days = wanted_days.value_or(default_days(issuer, now));
+  for (const auto& [name, subject] : subjects) {
+    const auto previous = certificate_to_renew(context, issuer, name + ".crt", subject);
+    files.add(name, previous ? issuer.renew(previous.get(), days, now)
+                             : issuer.issue(subject, days, now));
+  }
+  files.write();
+  files.print(context);
   return kDone;
 }
 
@@ -216,7 +165,9 @@ Command certs_create_command() {
               "Each argument lists all host names and addresses of one node. Its files are named\n"
               "after the first: node-1.crt and node-1.key. Certificates are signed by the CA in\n"
               "ca.crt and ca.key; if there is none, a CA valid for ten years is created.\n"
-              "Existing files are never overwritten.\n\n"
+              "Existing files are never overwritten. A node that is given by one name keeps\n"
+              "the other names of its certificate in the working directory, if the same CA\n"
+              "signed that.\n\n"
               "Install each node's files at the configured paths:\n"
               "  security:\n"
               "    tls:\n"
@@ -234,6 +185,7 @@ Command certs_create_command() {
                      .value = "N",
                      .help = "validity in days (default: 365, or until the CA\n"
                              "expires if that is sooner)"},
+                    {"exact-names", "", "keep no names of a previous certificate"},
                     {"if-absent", "", "skip certificates whose files exist, without reading them"},
                     {.name = "output", .value = "DIR", .help = "output directory (default: .)"}},
           .examples = {{"greyctl certs create node-1.grey.internal node-2.grey.internal "

@@ -75,6 +75,7 @@ const std::vector<TaskGroup> kCommandTable = {
          {access_whoami_command, reads},
          {access_audit_command, reads},
          {certs_create_command, writes_files},
+         {certs_renew_command, writes_files},
          {certs_status_command, reads},
          {cluster_rotate_gossip_key_command, changes, kStartsJob},
      }},

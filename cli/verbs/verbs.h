@@ -91,6 +91,7 @@ Command config_check_command();
 Command config_init_command();
 Command completion_command();
 Command certs_create_command();
+Command certs_renew_command();
 Command certs_status_command();
 Command bench_command();
 

@@ -68,6 +68,7 @@ NO_EFFECT = {"cluster transfer-leader", "cluster finalize", "cluster rename-rese
 OTHERS = {
     "kv get": "text", "kv export": "text", "kv watch": "text --since invalid", "lease show": "{lease}", "top": "--once",
     "certs create": "a --output certs", "certs status": "certs/a.crt", "completion": "zsh",
+    "certs renew": "certs/a.crt --output renewed",
     "backup list": "--from repository", "backup verify": "--from repository",
     "backup fetch": "point.snap --from repository", "snapshot create": "other.snap", "snapshot restore": "full.snap",
     "snapshot inspect": "--input full.snap", "recover plan": "--lost node-9 --output lost.json",
