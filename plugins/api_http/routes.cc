@@ -2,6 +2,8 @@
 
 #include <strings.h>
 
+#include <boost/json.hpp>
+
 #include "call.h"
 #include "grey/common/client_identity.h"
 #include "route_table.h"
@@ -51,6 +53,22 @@ std::string body_refusal(const Route& route, const Call& call) {
   return "the request body exceeds this route's limit of " + std::to_string(limit) + " bytes";
 }
 
+// A route without a body ignores one, but must not make a change that was meant as a dry run.
+bool ignores_dry_run(const Route& route, const Call& call) {
+  if (route.body != BodySchema::none || route.method == Method::get) return false;
+  const std::string_view body = text_of(call.request->body.view());
+  if (body.empty()) return false;
+  boost::system::error_code failure;
+  const boost::json::value parsed = boost::json::parse(body.substr(0, kMaxActionBytes), failure);
+  const boost::json::object* fields = parsed.if_object();
+  for (const std::string_view name : {"dry_run", "plan"}) {
+    if (!fields && body.find(name) != body.npos) return true;
+    const boost::json::value* value = fields ? fields->if_contains(name) : nullptr;
+    if (value && !value->is_null() && *value != false) return true;
+  }
+  return false;
+}
+
 ExchangePtr serve(const Route& route, Call& call) {
   const bool is_final = route.operation == nullptr;
   if (const auto denial = check_permission(call.context->caller, route.permission,
@@ -61,6 +79,10 @@ ExchangePtr serve(const Route& route, Call& call) {
   if (route.query != kAnyQuery && !call.check_query(route.query)) return bad_request(call.error);
   if (const std::string refusal = body_refusal(route, call); !refusal.empty()) {
     return fixed(error_response(413, "too_large", refusal));
+  }
+  if (ignores_dry_run(route, call)) {
+    return bad_request(
+        R"(this route takes no "dry_run" or "plan" in its body; nothing was changed)");
   }
   call.operation = route.operation;
   return route.handle(call);

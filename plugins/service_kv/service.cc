@@ -11,10 +11,12 @@
 #include "cluster/admissions.h"
 #include "cluster/backup_registry.h"
 #include "cluster/cluster_operations.h"
+#include "cluster/cluster_verbs.h"
 #include "cluster/introductions.h"
 #include "cluster/member_search.h"
 #include "cluster/scheduler.h"
 #include "cluster/settings_notices.h"
+#include "cluster/transfers.h"
 #include "cluster/usage_estimator.h"
 #include "cluster/wiped_members.h"
 #include "diagnostics/diagnostics.h"
@@ -35,7 +37,7 @@
 #include "shard/value_record.h"
 #include "split/split_driver.h"
 #include "txn/combine/combiner.h"
-#include "versioned/keyspace_admin.h"
+#include "versioned/import_actions.h"
 #include "versioned/keyspace_janitor.h"
 #include "versioned/port_admin.h"
 
@@ -130,8 +132,8 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   }
   make_combiners(&shared_);
   history_limit_.configure(config->size_bytes("keyspace_history", 0));
-  const ServiceParts parts{&shared_,     &backups_,       &operations_,     &stopping_,
-                           &quota_gate_, &history_limit_, &backup_registry_};
+  const ServiceParts parts{&shared_,   &backups_,    &documents_,     &actions_,
+                           &stopping_, &quota_gate_, &history_limit_, &backup_registry_};
   gateway_.open(parts, [this] {
     if (!stopping_ && rule_sync_) rule_sync_->hurry();
   });
@@ -140,6 +142,7 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   }
   make_components();
   make_access_components();
+  assert(actions_->serves_all_actions());
   host()->peers()->set_handler(kChannelService, this);
   host()->metrics_hub()->add_refresher(this);
   if (expulsion_->start()) return ok_status();
@@ -177,6 +180,7 @@ void KvPlugin::make_components() {
   shared_.drive_split = [this](Router* router, ShardReplica* replica) {
     SplitDriver::start(router, control_, replica);
   };
+  actions_ = parts.add<ActionDispatcher>(&shared_, control_);
   auto* split_guard = parts.add<SplitGuard>(host(), yaml_.peers);
   // It uses all partitions from loop 0, before any replica opens, so it needs the engine itself.
   initial_data_ = parts.add<InitialData>(host(), needed<Storage>(host()));
@@ -193,7 +197,7 @@ void KvPlugin::make_components() {
   auto* checks = parts.add<ReplicaChecks>(&shared_, backups_->views(),
                                           config->duration_ns("verify_period", kVerifyNs));
   auto* scheduler = parts.add<Scheduler>(&shared_, control_, gatherer_, genesis_);
-  verbs_ = parts.add<ClusterVerbs>(&shared_, control_, scheduler);
+  parts.add<ClusterVerbs>(&shared_, actions_, scheduler);
   parts.add<Admissions>(&shared_, control_, scheduler);
   auto* introductions = parts.add<Introductions>(host(), control_, yaml_.peers);
   auto* recovery = parts.add<Recovery>(&shared_, control_, introductions->unknown_members());
@@ -204,25 +208,26 @@ void KvPlugin::make_components() {
   parts.add<MemberSearch>(host(), yaml_.peers);
   expulsion_ = parts.add<Expulsion>(host(), [this](const std::string& why) { expelled(why); });
   departure_ = parts.add<Departure>(&shared_, gatherer_);
-  add_cluster_documents(jobs(), gatherer_, checks, &operations_.documents);
+  add_cluster_documents(jobs(), gatherer_, checks, &documents_);
   add_diagnostics(
       {&shared_, gatherer_, needed<Membership>(host()), last_backup, gateway_.samplers(),
        [this](const Presented& caller) { return gateway_.readable_keys(caller); }},
-      &parts, &operations_.documents);
-  add_cluster_actions(verbs_, transfers, checks, &operations_.actions);
-  recovery->add_actions(&operations_.actions);
+      &parts, &documents_);
+  serve_verification(jobs(), checks, actions_);
+  transfers->add_actions(actions_);
+  recovery->add_actions(actions_);
   auto* quotas = parts.add<QuotaMonitor>(&shared_, &quota_gate_);
-  parts.add<QuotaAdmin>(host()->loop(0), control_, quotas)->add_actions(&operations_.actions);
+  parts.add<QuotaAdmin>(host()->loop(0), actions_, quotas);
   gatherer_->watch_quotas([quotas](auto* out) { add_quota_problems(quotas->statuses(), out); });
   parts.add<RestoreAdmin>(&shared_, gateway_.access(), gatherer_, quotas)
-      ->add_actions(&operations_.actions);
+      ->add_actions(actions_);
   backup_registry_ = parts.add<BackupRegistry>(host(), control_);
-  backup_registry_->add_actions(&operations_.actions);
+  backup_registry_->add_actions(actions_);
   parts.add<KeyspaceJanitor>(&shared_, &history_limit_);
-  add_keyspace_actions(&shared_, &history_limit_, &operations_.actions);
-  parts.add<PortAdmin>(host()->loop(0), control_, gatherer_, &port_board_)
-      ->extend_actions(&operations_.actions);
-  parts.add<EventRecorder>(&shared_)->add_documents(&operations_.documents);
+  add_import_actions(&shared_, &history_limit_, actions_);
+  parts.add<PortAdmin>(shared_.routers[0].get(), &history_limit_, control_, gatherer_, &port_board_)
+      ->add_actions(actions_);
+  parts.add<EventRecorder>(&shared_)->add_documents(&documents_);
 }
 
 void KvPlugin::make_access_components() {
@@ -243,11 +248,11 @@ void KvPlugin::make_access_components() {
     const std::shared_ptr<const Policy> policy = access->active.get();
     return policy->rules().generation != 0 ? encode_access_rules(policy->rules()) : "";
   };
-  parts.add<AccessAdmin>(&shared_, control_, &access->active, rule_sync_, store)
-      ->add_actions(&operations_.actions);
+  parts.add<AccessAdmin>(&shared_, &access->active, rule_sync_, store)
+      ->add_actions(actions_);
   parts.add<AuditQuery>(host()->loop(0), rpc_.get(), access->audit)
-      ->add_actions(&operations_.actions);
-  add_lease_listing(&shared_, access, &operations_.actions);
+      ->add_actions(actions_);
+  add_lease_listing(&shared_, access, actions_);
   make_encryption_components(store);
 }
 
@@ -255,8 +260,8 @@ void KvPlugin::make_encryption_components(RuleStore* rules) {
   Components& parts = *components_;
   auto* own = parts.add<NodeEncryption>(host(), [rules] { return rules->rewrite(); });
   parts.add<EncryptionAdmin>(host()->loop(0), rpc_.get(), gatherer_, own)
-      ->add_actions(&operations_.actions, verbs_);
-  parts.add<ExportReader>(host())->add_actions(&operations_.actions);
+      ->add_actions(actions_);
+  parts.add<ExportReader>(host())->add_actions(actions_);
 }
 
 void KvPlugin::make_instruments() {

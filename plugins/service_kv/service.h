@@ -8,9 +8,10 @@
 
 #include "access/client_gateway.h"
 #include "access/rule_sync.h"
+#include "admin/dispatcher.h"
+#include "admin/document_table.h"
 #include "backup/backups.h"
 #include "backup/restore.h"
-#include "cluster/admin_operations.h"
 #include "cluster/departure.h"
 #include "cluster/expulsion.h"
 #include "cluster/gatherer.h"
@@ -32,7 +33,6 @@
 
 namespace grey::kv {
 
-class ClusterVerbs;
 class HotStorage;
 
 class KvPlugin final : public PluginBase, private PeerHandler, private MetricRefresher {
@@ -94,13 +94,13 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   InitialData* initial_data_ = nullptr;
   Genesis* genesis_ = nullptr;
   Gatherer* gatherer_ = nullptr;
-  ClusterVerbs* verbs_ = nullptr;
+  ActionDispatcher* actions_ = nullptr;
   Expulsion* expulsion_ = nullptr;
   Departure* departure_ = nullptr;
   Backups* backups_ = nullptr;
   BackupRegistry* backup_registry_ = nullptr;
   RuleSync* rule_sync_ = nullptr;
-  AdminOperations operations_;
+  DocumentTable documents_;
   std::atomic<bool> ready_{false};
   bool stopping_ = false;
   Async<> shutdown_;         // in no scope, because it outlives them all

@@ -93,7 +93,7 @@ TEST_F(TransferTest, WhatCannotBeMeantIsABadRequest) {
   for (const auto& [body, said] :
        std::map<std::string, std::string>{{"{\"to\":\"node-9\"}", "node-1, node-2, node-3"},
                                           {"{\"to\":\"node-2\",\"from\":\"node-2\"}", "the same"},
-                                          {"{\"to\":2}", "must be the id of a node"},
+                                          {"{\"to\":2}", "\"to\" must be a string"},
                                           {"{\"too\":\"node-2\"}", "unknown field \"too\""},
                                           {"{\"shard\":8}", "from 0 to 7"},
                                           {"{\"shard\":\"1\"}", "from 0 to 7"},

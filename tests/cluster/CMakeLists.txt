@@ -2,6 +2,9 @@
 add_library(slow_sync MODULE slow_sync.cc)
 add_library(shifted_clock MODULE shifted_clock.cc)
 add_library(loopback_names MODULE loopback_names.cc)
+add_executable(grey_action_table action_table.cc)
+target_link_libraries(grey_action_table PRIVATE service_kv_objects api_http_objects)
+target_compile_options(grey_action_table PRIVATE -Og)
 
 # Every *_test.py is registered, and runs beside other tests unless it is labelled serial.
 # options_NAME holds further arguments of grey_add_harness_test.
@@ -21,6 +24,7 @@ endforeach()
 foreach(name keys pages)
   list(APPEND options_console_${name} LABELS extended)
 endforeach()
+list(APPEND options_actions NEEDS grey_action_table greyd_next)
 list(APPEND options_clock_jump NEEDS shifted_clock)
 list(APPEND options_diagnostics NEEDS shifted_clock)
 list(APPEND options_doctor NEEDS greyd_next shifted_clock slow_sync)

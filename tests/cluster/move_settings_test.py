@@ -26,7 +26,8 @@ class MoveSettings(ClusterTest):
             for value in values:
                 response = first.served(None, "PATCH", SETTINGS, {"write_quorum": 3, name: value})
                 self.assertEqual(response.status, 400, value)
-                self.assertRegex(response.body.decode(), name + ".* must be a number from")
+                expected = "a number from" if type(value) is int else "an integer"
+                self.assertRegex(response.body.decode(), f"{name}.* must be {expected}")
         self.assertEqual(first.served(None, "PATCH", SETTINGS, {"write_quorum": 9, "concurrent_moves": 5}).status, 400)
         self.assertEqual(first.served(None, "PATCH", SETTINGS, {}).json(), DEFAULTS)
 

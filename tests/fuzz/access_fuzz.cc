@@ -1,4 +1,4 @@
-// Stored access rules and the bodies of /v1/access. The input is parsed as it is, and also used to
+// Stored access rules and the bodies of all actions. The input is parsed as it is, and also used to
 // mutate valid encodings, which reaches the nested fields.
 #include <boost/json/serialize.hpp>
 #include <cstdlib>
@@ -6,6 +6,7 @@
 #include "access/rule_documents.h"
 #include "access/rule_edits.h"
 #include "grey/glue/bytes.h"
+#include "testing/rule_requests.h"
 
 namespace {
 
@@ -61,6 +62,11 @@ void try_edit(const char* name, const std::string& body, AccessRules rules) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string input = string_of({data, size});
   use_stored(input);
+  for (const ActionDeclaration& action : all_actions()) {
+    ActionCall call;
+    const bool is_refused = parse_action_call({action.name, input}, &call).has_value();
+    if (!is_refused && call.arguments.type() != *action.arguments.id) std::abort();
+  }
   AccessRules rules;
   rules.generation = 1;
   for (const auto& [name, body] : kValidEdits) {

@@ -3,7 +3,7 @@
 #include <iterator>
 #include <utility>
 
-#include "cluster/verb_fields.h"
+#include "admin/json_fields.h"
 #include "grey/glue/mark.h"
 
 namespace grey::sim {

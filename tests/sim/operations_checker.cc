@@ -1,6 +1,6 @@
 #include "operations_checker.h"
 
-#include "cluster/verb_fields.h"
+#include "admin/json_fields.h"
 #include "grey/glue/mark.h"
 
 namespace grey::sim {

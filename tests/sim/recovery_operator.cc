@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "admin/json_fields.h"
 #include "cluster/expulsion.h"
-#include "cluster/verb_fields.h"
 #include "grey/glue/mark.h"
 
 namespace grey::sim {

@@ -2,22 +2,17 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <optional>
+#include <set>
 #include <utility>
 
 #include "access/rule_documents.h"
 #include "access/secrets.h"
-#include "cluster/change_failure.h"
-#include "cluster/previews.h"
-#include "cluster/verb_fields.h"
 
 namespace grey::kv {
 namespace {
 
 constexpr uint64_t kRefreshNs = 1'500'000'000;  // for the members to load a change
 constexpr char kRulesStored = 1;
-constexpr std::string_view kCreateToken = "access/tokens/create";
-constexpr std::string_view kRotateToken = "access/tokens/rotate";
 
 bool requires_mtls(ConfigView* config) {
   const char* plaintext = config->text("security.tls.plaintext");
@@ -27,23 +22,13 @@ bool requires_mtls(ConfigView* config) {
 }
 
 Document edit_error_document(const EditError& error) {
-  const std::map<uint32_t, const char*> codes = {
-      {400, "bad_request"}, {403, "forbidden"}, {404, "not_found"},      {409, "unsafe"},
-      {413, "too_large"},   {500, "internal"},  {501, "not_implemented"}};
-  return error_document(error.http_status, codes.at(error.http_status), error.message, false);
+  return error_document(code_of_http_status(error.http_status), error.message);
 }
 
-// The advice for a change whose outcome is unknown.
-const char* unconfirmed_message(std::string_view action) {
-  if (action == kCreateToken) {
-    return "the control group did not confirm the token in time; revoke it if it is listed, "
-           "then retry";
-  }
-  if (action == kRotateToken) {
-    return "the control group did not confirm the rotation in time; repeat it, because the "
-           "current secret may stop working when the overlap ends";
-  }
-  return kChangeIsRepeatable;
+std::string new_token_secret() {
+  std::string secret = make_secret();
+  if (secret.empty()) throw EditError{500, "no random bytes are available"};
+  return secret;
 }
 
 // The control state may have lost changes; see RuleSync::write_back().
@@ -68,28 +53,23 @@ Async<> refresh_rules_for(PeerCaller caller, PeerRpc* rpc, RuleSync* sync, RuleS
 }  // namespace
 
 struct AccessAdmin::Change {
-  explicit Change(const VerbRequest& given)
-      : request{std::string(action_name(given.name)), given.body, given.deadline_ns, given.client},
-        previews(is_preview(given)) {}
-
-  const VerbRequest request;
-  const bool previews;
-  const uint32_t level = request.name == kRotateToken ? kTokenRotationLevel : kAccessLevel;
-  ControlChange progress{level};
   RuleEdit edit;
-  std::string secret;  // of a new or rotated token
+  bool sets_mode = false;
+  bool enables = false;
+  bool rotates = false;
+  std::string role;    // that it sets
+  std::string token;   // that it creates or rotates
+  std::string secret;  // of that token, unless the client has chosen it
+  const char* if_unconfirmed = kChangeIsRepeatable;
   // Of the latest attempt.
-  bool differs = false;
-  std::optional<EditError> error;
   AccessRules result;
   bool ends_plaintext = false;
 };
 
-AccessAdmin::AccessAdmin(RouterShared* shared, Control* control, const ActivePolicy* active,
-                         RuleSync* sync, RuleStore* store)
+AccessAdmin::AccessAdmin(RouterShared* shared, const ActivePolicy* active, RuleSync* sync,
+                         RuleStore* store)
     : JobComponent(shared->host->loop(0)),
       host_(shared->host),
-      control_(control),
       active_(active),
       mtls_(requires_mtls(host_->config())),
       rpc_(shared->rpc) {
@@ -100,44 +80,56 @@ AccessAdmin::AccessAdmin(RouterShared* shared, Control* control, const ActivePol
   });
 }
 
-void AccessAdmin::add_actions(AdminTable* actions) {
-  const auto change = [this](const VerbRequest& request, const Respond& respond) {
-    scope_.spawn(change_rules(request), respond);
+template <typename Arguments>
+void AccessAdmin::serve_change(ActionDispatcher* actions) {
+  const auto decide = [this](const Arguments& arguments, const ActionCall& call) -> HandlerResult {
+    const auto change = std::make_shared<Change>();
+    try {
+      prepare(arguments, change.get());
+    } catch (const EditError& error) {
+      return edit_error_document(error);
+    }
+    return plan(change, call);
   };
-  for (const char* name : {"access/enable", "access/disable", "access/roles/set",
-                           "access/roles/delete", "access/tokens/create", "access/tokens/rotate",
-                           "access/tokens/revoke", "access/grants/add", "access/grants/revoke"}) {
-    actions->insert({name, {KvPermission::admin, AdminKind::change, change}});
-    add_preview(actions, name);
-  }
+  actions->serve<Arguments>(&scope_, decide);
+}
+
+void AccessAdmin::add_actions(ActionDispatcher* actions) {
+  serve_change<action::SetRole>(actions);
+  serve_change<action::DeleteRole>(actions);
+  serve_change<action::CreateToken>(actions);
+  serve_change<action::RotateToken>(actions);
+  serve_change<action::RevokeToken>(actions);
+  serve_change<action::AddGrant>(actions);
+  serve_change<action::RevokeGrant>(actions);
+  serve_change<action::EnableAccess>(actions);
+  serve_change<action::DisableAccess>(actions);
   add_reports(actions);
 }
 
-void AccessAdmin::add_reports(AdminTable* actions) {
-  const auto add = [this, actions](const char* name, KvPermission permission, auto describe) {
-    const auto run = [this, describe](const VerbRequest&, const Respond& respond) {
-      respond({200, boost::json::serialize(describe(active_->get()->rules()))});
+void AccessAdmin::add_reports(ActionDispatcher* actions) {
+  const auto report = [this](auto describe) {
+    return [this, describe](const auto&, const auto&) {
+      return json_document(describe(active_->get()->rules()));
     };
-    actions->insert({name, {permission, AdminKind::report, run}});
   };
-  add("access/status", KvPermission::cluster_read, [this](const AccessRules& rules) {
+  const auto status = [this](const AccessRules& rules) {
     boost::json::object out = status_json(rules, active_->is_confirmed(host_->loop(0)->now_ns()));
     out["warnings"] = boost::json::value_from(rule_warnings(rules, mtls_));
     return out;
-  });
-  add("access/roles/list", KvPermission::admin, roles_json);
-  add("access/grants/list", KvPermission::admin, grants_json);
-  add("access/tokens/list", KvPermission::admin,
-      [this](const AccessRules& rules) { return tokens_json(rules, now_ms()); });
-  // Reports invalid credentials in every mode, so that they can be tested before they are needed.
-  const auto whoami = [this](const VerbRequest& request, const Respond& respond) {
-    const std::shared_ptr<const Policy> policy = active_->get();
-    const Principal principal = policy->authenticate(*request.client, now_ms());
-    if (principal.rejection)
-      return respond(error_document(401, "unauthenticated", principal.rejection, false));
-    respond({200, boost::json::serialize(whoami_json(principal, policy->rules().mode))});
   };
-  actions->insert({"access/whoami", {KvPermission::connect, AdminKind::report, whoami}});
+  const auto tokens = [this](const AccessRules& rules) { return tokens_json(rules, now_ms()); };
+  actions->serve<action::GetAccessStatus>(&scope_, report(status));
+  actions->serve<action::ListRoles>(&scope_, report(roles_json));
+  actions->serve<action::ListGrants>(&scope_, report(grants_json));
+  actions->serve<action::ListTokens>(&scope_, report(tokens));
+  // Reports invalid credentials in every mode, so that they can be tested before they are needed.
+  actions->serve<action::WhoAmI>(&scope_, [this](const auto&, const ActionCall& call) {
+    const std::shared_ptr<const Policy> policy = active_->get();
+    const Principal principal = policy->authenticate(*call.request.client, now_ms());
+    if (principal.rejection) return error_document(kUnauthenticated, principal.rejection);
+    return json_document(whoami_json(principal, policy->rules().mode));
+  });
 }
 
 void AccessAdmin::set_topology(const std::shared_ptr<const Topology>& topology) {
@@ -145,65 +137,70 @@ void AccessAdmin::set_topology(const std::shared_ptr<const Topology>& topology) 
   if (!own || own->belongs()) topology_ = topology;
 }
 
-Async<Document> AccessAdmin::change_rules(VerbRequest request) {
-  Change change(request);
-  const std::string& name = change.request.name;
-  const bool has_own_secret = !text_at(fields_of(request.body), "secret_sha256").empty();
-  if ((name == kCreateToken && !has_own_secret) || name == kRotateToken) {
-    change.secret = make_secret();
-    if (change.secret.empty()) {
-      co_return error_document(500, "internal", "no random bytes are available", false);
-    }
-  }
-  try {
-    change.edit = parse_rule_edit(name, request.body, {sha256(change.secret), now_ms()});
-  } catch (const EditError& error) {
-    co_return edit_error_document(error);
-  }
-
-  const auto apply = [&](ControlState* state) { return edit(&change, state); };
-  const auto is_member = [this] { return topology_ != nullptr; };
-  ChangeOutcome outcome = co_await change.progress.write(&scope_, control_->writer(), apply,
-                                                         request.deadline_ns, is_member);
-  const std::shared_ptr<const Topology> topology = topology_;
-  if (outcome == ChangeOutcome::confirmed && !topology)
-    outcome = change.progress.outcome(KvCode::starting);
-  if (outcome != ChangeOutcome::confirmed)
-    co_return change_failure(outcome, unconfirmed_message(name));
-  if (change.error) co_return edit_error_document(*change.error);
-
-  std::set<uint32_t> refreshed;
-  const auto accept = [&refreshed](uint32_t node, ByteView reply) {
-    if (text_of(rpc_body(reply)) == std::string(1, kRulesStored)) refreshed.insert(node);
-    return true;
-  };
-  if (!change.previews) {
-    const uint64_t deadline_ns = std::min(request.deadline_ns, scope_.now_ns() + kRefreshNs);
-    co_await rpc_->ask_members(&scope_, topology->member_numbers(),
-                               rpc_head(MessageType::rules_request), deadline_ns, accept);
-  }
-  co_return result_of(change, *topology, refreshed);
+template <typename Arguments>
+void AccessAdmin::prepare(const Arguments& arguments, Change* change) const {
+  change->edit = rule_edit(arguments);
 }
 
-bool AccessAdmin::edit(Change* change, ControlState* state) const {
-  change->error.reset();
-  const bool rotates = change->request.name == kRotateToken;
-  const bool proposed = change->progress.proposed();
+void AccessAdmin::prepare(const action::EnableAccess& arguments, Change* change) const {
+  change->edit = rule_edit(arguments);
+  change->sets_mode = true;
+  change->enables = true;
+}
+
+void AccessAdmin::prepare(const action::DisableAccess& arguments, Change* change) const {
+  change->edit = rule_edit(arguments);
+  change->sets_mode = true;
+}
+
+void AccessAdmin::prepare(const action::SetRole& arguments, Change* change) const {
+  change->edit = rule_edit(arguments);
+  change->role = arguments.name;
+}
+
+void AccessAdmin::prepare(const action::CreateToken& arguments, Change* change) const {
+  if (!arguments.secret_sha256) change->secret = new_token_secret();
+  change->edit = rule_edit(arguments, {sha256(change->secret), now_ms()});
+  change->token = arguments.name;
+  change->if_unconfirmed =
+      "the control group did not confirm the token in time; revoke it if it is listed, then retry";
+}
+
+void AccessAdmin::prepare(const action::RotateToken& arguments, Change* change) const {
+  change->secret = new_token_secret();
+  change->edit = rule_edit(arguments, {sha256(change->secret), now_ms()});
+  change->token = arguments.name;
+  change->rotates = true;
+  change->if_unconfirmed =
+      "the control group did not confirm the rotation in time; repeat it, because the "
+      "current secret may stop working when the overlap ends";
+}
+
+PlannedChange AccessAdmin::plan(const std::shared_ptr<Change>& change, const ActionCall& call) {
+  PlannedChange planned;
+  planned.edit = [this, change, &call](ControlState* state, bool is_retry) {
+    return edit(change.get(), *call.request.client, state, is_retry);
+  };
+  planned.finish = [this, change, &call](bool has_edited) {
+    return distribute(*change, has_edited, call.deadline_ns());
+  };
+  planned.warnings = [this, change] { return warnings_of(*change); };
+  planned.if_unconfirmed = change->if_unconfirmed;
+  return planned;
+}
+
+EditResult AccessAdmin::edit(Change* change, const Presented& client, ControlState* state,
+                             bool is_retry) const {
   try {
-    if (state->cluster.level < change->level) {
-      throw EditError{501, std::string(rotates ? "token rotation" : "access control") +
-                               " requires feature level " + std::to_string(change->level) +
-                               "; upgrade all nodes, then run greyctl cluster finalize"};
-    }
     const std::shared_ptr<const Policy> local = active_->get();
     const AccessRules before = stored_rules(*state, local->rules());
     change->result = before;
     change->edit(&change->result);
     // An earlier attempt has succeeded, and may have replaced the client's own secret.
-    if (rotates && proposed && change->result == before) return false;
+    if (change->rotates && is_retry && change->result == before) return false;
     if (before.allow_plaintext && !change->result.allow_plaintext) change->ends_plaintext = true;
-    check_rule_change({before, local->operators()}, {change->result, local->operators()},
-                      *change->request.client, change->request.name == "access/enable", now_ms());
+    check_rule_change({before, local->operators()}, {change->result, local->operators()}, client,
+                      change->enables, now_ms());
     if (change->result == before) return false;
     drop_ended_overlaps(&change->result, now_ms());
     ++change->result.generation;
@@ -212,47 +209,59 @@ bool AccessAdmin::edit(Change* change, ControlState* state) const {
       throw EditError{
           413, "the access rules would exceed 512 KiB; revoke unused tokens or delete roles"};
     }
-    change->differs = true;
-    if (change->previews) return false;
     state->others[kAccessRecordKey] = std::move(record);
     return true;
   } catch (const EditError& error) {
     // An earlier attempt may have made the removal without a response.
-    if (!proposed || rotates || error.http_status != 404) change->error = error;
-    return false;
+    if (is_retry && !change->rotates && error.http_status == 404) return false;
+    return edit_error_document(error);
   }
 }
 
-Document AccessAdmin::result_of(const Change& change, const Topology& topology,
-                                const std::set<uint32_t>& refreshed) const {
-  const std::string& name = change.request.name;
-  boost::json::object out;
-  std::vector<std::string> warnings;
-  if (name == "access/enable" || name == "access/disable") {
-    out = status_json(change.result, true);
-    warnings = rule_warnings(change.result, mtls_);
-    if (change.ends_plaintext)
-      warnings.emplace_back(
-          "tokens are no longer accepted over unencrypted connections; to keep them, repeat with "
-          "--allow-plaintext");
-  } else if (name == "access/roles/set") {
-    warnings =
-        role_warnings(change.result.roles.at(text_at(fields_of(change.request.body), "name")));
-  } else if (name == kCreateToken || name == kRotateToken) {
-    const std::string token = text_at(fields_of(change.request.body), "name");
-    out = token_json(token, change.result.tokens.at(token), now_ms());
-    if (!change.secret.empty()) out["secret"] = change.secret;
+std::vector<std::string> AccessAdmin::warnings_of(const Change& change) const {
+  if (!change.role.empty()) return role_warnings(change.result.roles.at(change.role));
+  if (!change.sets_mode) return {};
+  std::vector<std::string> warnings = rule_warnings(change.result, mtls_);
+  if (change.ends_plaintext) {
+    warnings.emplace_back(
+        "tokens are no longer accepted over unencrypted connections; to keep them, repeat with "
+        "--allow-plaintext");
   }
-  if (change.previews) return preview_document(change.differs, warnings);
-  out["changed"] = change.progress.proposed();
-  for (const Member* member : topology.members) {
+  return warnings;
+}
+
+Async<Document> AccessAdmin::distribute(const Change& change, bool has_edited,
+                                        uint64_t deadline_ns) {
+  const std::shared_ptr<const Topology> topology = topology_;
+  if (!topology) {
+    co_return change_failure(has_edited ? ChangeOutcome::unknown : ChangeOutcome::not_serving,
+                             change.if_unconfirmed);
+  }
+  std::set<uint32_t> refreshed;
+  const auto accept = [&refreshed](uint32_t node, ByteView reply) {
+    if (text_of(rpc_body(reply)) == std::string(1, kRulesStored)) refreshed.insert(node);
+    return true;
+  };
+  deadline_ns = std::min(deadline_ns, scope_.now_ns() + kRefreshNs);
+  co_await rpc_->ask_members(&scope_, topology->member_numbers(),
+                             rpc_head(MessageType::rules_request), deadline_ns, accept);
+
+  boost::json::object out;
+  if (change.sets_mode) out = status_json(change.result, true);
+  if (!change.token.empty()) {
+    out = token_json(change.token, change.result.tokens.at(change.token), now_ms());
+  }
+  if (!change.secret.empty()) out["secret"] = change.secret;
+  out["changed"] = has_edited;
+  std::vector<std::string> warnings = warnings_of(change);
+  for (const Member* member : topology->members) {
     if (refreshed.contains(member->number)) continue;
     warnings.push_back(member->node_id +
                        " has not confirmed the change; it keeps its previous rules until it "
                        "reaches the control group");
   }
   out["warnings"] = boost::json::value_from(warnings);
-  return {200, boost::json::serialize(out)};
+  co_return json_document(out);
 }
 
 }  // namespace grey::kv

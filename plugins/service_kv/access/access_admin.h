@@ -4,12 +4,10 @@
 #define GREY_SERVICE_KV_ACCESS_ADMIN_H_
 
 #include <memory>
-#include <set>
 
 #include "access/rule_edits.h"
 #include "access/rule_sync.h"
-#include "cluster/admin_operations.h"
-#include "control/control.h"
+#include "admin/dispatcher.h"
 #include "runtime/peer_rpc.h"
 
 namespace grey::kv {
@@ -17,27 +15,37 @@ namespace grey::kv {
 // On loop 0.
 class AccessAdmin final : public JobComponent {
  public:
-  AccessAdmin(RouterShared* shared, Control* control, const ActivePolicy* active, RuleSync* sync,
-              RuleStore* store);
+  AccessAdmin(RouterShared* shared, const ActivePolicy* active, RuleSync* sync, RuleStore* store);
 
-  void add_actions(AdminTable* actions);
+  void add_actions(ActionDispatcher* actions);
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   void set_expelled(const std::string& /*why*/) override { topology_ = nullptr; }
 
  private:
-  using Respond = AdminOperation::Respond;
   struct Change;
 
-  void add_reports(AdminTable* actions);
-  Async<Document> change_rules(VerbRequest request);
-  bool edit(Change* change, ControlState* state) const;
-  // `refreshed`: the members that have stored the change.
-  Document result_of(const Change& change, const Topology& topology,
-                     const std::set<uint32_t>& refreshed) const;
+  void add_reports(ActionDispatcher* actions);
+  template <typename Arguments>
+  void serve_change(ActionDispatcher* actions);
+
+  // These fill in what is particular to an action. They throw EditError.
+  template <typename Arguments>
+  void prepare(const Arguments& arguments, Change* change) const;
+  void prepare(const action::EnableAccess& arguments, Change* change) const;
+  void prepare(const action::DisableAccess& arguments, Change* change) const;
+  void prepare(const action::SetRole& arguments, Change* change) const;
+  void prepare(const action::CreateToken& arguments, Change* change) const;
+  void prepare(const action::RotateToken& arguments, Change* change) const;
+
+  PlannedChange plan(const std::shared_ptr<Change>& change, const ActionCall& call);
+  EditResult edit(Change* change, const Presented& client, ControlState* state,
+                  bool is_retry) const;
+  std::vector<std::string> warnings_of(const Change& change) const;
+  // Waits for the reachable members to load the new rules.
+  Async<Document> distribute(const Change& change, bool has_edited, uint64_t deadline_ns);
   uint64_t now_ms() const { return host_->clock()->wall_ms(); }
 
   Host* const host_;
-  Control* const control_;
   const ActivePolicy* const active_;
   const bool mtls_;
   PeerRpc* const rpc_;

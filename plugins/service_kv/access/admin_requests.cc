@@ -6,8 +6,7 @@
 #include "access/admission.h"
 #include "access/lease_requests.h"
 #include "access/repository_access.h"
-#include "cluster/body_syntax.h"
-#include "cluster/previews.h"
+#include "cluster/backup_status.h"
 
 namespace grey::kv {
 namespace {
@@ -15,7 +14,7 @@ namespace {
 constexpr uint64_t kDocumentWaitNs = 350'000'000;
 
 // Callable on any loop.
-AdminOperation::Respond responder(Loop* loop, KvDocumentDone* done) {
+DocumentSource::Respond responder(Loop* loop, KvDocumentDone* done) {
   return [loop, done](Document document) {
     if (document.http_status != 200) document.json = redact_secrets(document.json, SIZE_MAX);
     post(loop, [done, document = std::move(document)] {
@@ -25,12 +24,7 @@ AdminOperation::Respond responder(Loop* loop, KvDocumentDone* done) {
 }
 
 Document denial_document(const Denial& denial) {
-  if (denial.code == kUnauthenticated)
-    return error_document(401, "unauthenticated", denial.message, false);
-  if (denial.code == kForbidden) return error_document(403, "forbidden", denial.message, false);
-  if (denial.code == KvCode::busy) return error_document(429, "busy", denial.message, true);
-  return error_document(503, denial.code == KvCode::starting ? "starting" : "no_quorum",
-                        denial.message, true);
+  return error_document(denial.code, denial.message);
 }
 
 bool works_without_quorum(AdminKind kind) {
@@ -41,8 +35,8 @@ Document not_started() {
   return error_document(503, "starting", "this node is shutting down", true);
 }
 
-AdminOperation::Respond audited(ClientContext* client, const VerbRequest& request,
-                                AdminOperation::Respond respond) {
+DocumentSource::Respond audited(ClientContext* client, const VerbRequest& request,
+                                DocumentSource::Respond respond) {
   return [audit = client->access->audit, identity = client->authorizer.principal().identity,
           request, respond = std::move(respond)](Document document) {
     const uint32_t status = document.http_status;
@@ -53,36 +47,55 @@ AdminOperation::Respond audited(ClientContext* client, const VerbRequest& reques
   };
 }
 
-void run_operation(ClientContext* client, const AdminOperation& operation,
-                   const VerbRequest& request, KvDocumentDone* done) {
-  const AdminOperation::Respond plain = responder(client->loop, done);
-  const AdminOperation::Respond respond =
-      operation.kind == AdminKind::change || operation.kind == AdminKind::recovery
-          ? audited(client, request, plain)
-          : plain;
-  post(client->access->host->loop(0),
-       [stopping = client->service->stopping, &operation, request, plain, respond] {
-         if (*stopping) return plain(not_started());
-         if (auto refusal = check_body_syntax(action_name(request.name), request.body))
-           return respond(std::move(*refusal));
-         operation.run(request, respond);
-       });
+// A preview has its action's need for a quorum, but only its denial is audited.
+AdminKind kind_of_request(const ActionDeclaration& action, const VerbRequest& request) {
+  if (!request.name.starts_with(kPreviewPrefix)) return action.kind;
+  return works_without_quorum(action.kind) ? AdminKind::report : AdminKind::data;
 }
 
-void authorize_operation(ClientContext* client, const AdminOperation& operation,
-                         const VerbRequest& request, KvDocumentDone* done) {
-  Authorizer& authorizer = client->authorizer;
-  authorizer.update();
-  const std::string_view object =
-      operation.kind == AdminKind::data ? std::string_view() : request.body;
-  if (!authorizer.allow(operation.permission, request.name.c_str(), object)) {
-    return responder(client->loop, done)(denial_document(authorizer.denial()));
+// These two respond with the denial if they return false.
+bool has_usable_rules(ClientContext* client, AdminKind kind, KvDocumentDone* done) {
+  const KvCode unavailable = client->access->active.loaded ? KvCode::no_quorum : KvCode::starting;
+  if (client->authorizer.rules_suffice(works_without_quorum(kind), unavailable)) return true;
+  responder(client->loop, done)(denial_document(client->authorizer.denial()));
+  return false;
+}
+
+bool is_permitted(ClientContext* client, KvPermission permission, const std::string& name,
+                  std::string_view object, KvDocumentDone* done) {
+  client->authorizer.update();
+  if (client->authorizer.allow(permission, name.c_str(), object)) return true;
+  responder(client->loop, done)(denial_document(client->authorizer.denial()));
+  return false;
+}
+
+void run_on_first_loop(ClientContext* client, KvDocumentDone* done, std::function<void()> work) {
+  post(client->access->host->loop(0),
+       [stopping = client->service->stopping, respond = responder(client->loop, done),
+        work = std::move(work)] { *stopping ? respond(not_started()) : work(); });
+}
+
+// For a client that has the action's permission.
+void run_action(ClientContext* client, AdminKind kind, const VerbRequest& request,
+                KvDocumentDone* done) {
+  DocumentSource::Respond respond = responder(client->loop, done);
+  if (kind == AdminKind::change || kind == AdminKind::recovery) {
+    respond = audited(client, request, respond);
   }
-  if (!operation.repository) return run_operation(client, operation, request, done);
+  const auto call = std::make_shared<ActionCall>();
+  if (const std::optional<Document> refusal = parse_action_call(request, call.get())) {
+    return run_on_first_loop(client, done, [respond, refusal] { respond(*refusal); });
+  }
+  const auto dispatch = [actions = client->service->actions, call, respond] {
+    (*actions)->run(std::move(*call), respond);
+  };
+  const auto* report = std::any_cast<action::ReportBackup>(&call->arguments);
+  if (!report) return run_on_first_loop(client, done, dispatch);
+  // The repository may belong to another identity.
   client->router()->calls()->spawn(authorize_repository_use(
-      client, operation.repository(request), client->deadline_of(request.deadline_ns),
-      [client, &operation, request, done](const std::optional<Denial>& denial) {
-        if (!denial) return run_operation(client, operation, request, done);
+      client, reported_repository(*report), client->deadline_of(request.deadline_ns),
+      [client, dispatch, done](const std::optional<Denial>& denial) {
+        if (!denial) return run_on_first_loop(client, done, dispatch);
         responder(client->loop, done)(denial_document(*denial));
       }));
 }
@@ -95,9 +108,7 @@ class AdmittedLeaseListing final : public RequestAdmission, public KvDocumentDon
 
   void done(uint32_t http_status, ByteView json) noexcept override {
     const std::unique_ptr<AdmittedLeaseListing> self(this);
-    KvCode code = http_status == 200 ? KvCode::ok : KvCode::bad_request;
-    if (http_status == 429) code = KvCode::busy;
-    if (http_status >= 500) code = http_status == 503 ? KvCode::no_quorum : KvCode::internal;
+    KvCode code = code_of_http_status(http_status);
     const char* message = "";
     finish(&code, &message);
     caller_->done(http_status, json);
@@ -107,8 +118,7 @@ class AdmittedLeaseListing final : public RequestAdmission, public KvDocumentDon
   KvDocumentDone* const caller_;
 };
 
-void serve_lease_listing(ClientContext* client, const AdminOperation& operation,
-                         const VerbRequest& request, KvDocumentDone* done) {
+void serve_lease_listing(ClientContext* client, const VerbRequest& request, KvDocumentDone* done) {
   // Admission leaves that to the router, but the listing runs on another loop's.
   if (!client->router()->serving()) {
     return responder(client->loop,
@@ -118,20 +128,18 @@ void serve_lease_listing(ClientContext* client, const AdminOperation& operation,
   if (const std::optional<Denial> denial = admitted->admit(client, {{&kLeaseUse, 1}})) {
     return responder(client->loop, admitted)(denial_document(*denial));
   }
-  run_operation(client, operation, request, admitted);
+  run_action(client, AdminKind::lease_listing, request, admitted);
 }
 
-void serve_action(ClientContext* client, const AdminOperation& operation,
+void serve_action(ClientContext* client, const ActionDeclaration& action,
                   const VerbRequest& request, KvDocumentDone* done) {
-  if (operation.kind == AdminKind::lease_listing) {
-    return serve_lease_listing(client, operation, request, done);
+  const AdminKind kind = kind_of_request(action, request);
+  if (kind == AdminKind::lease_listing) return serve_lease_listing(client, request, done);
+  const std::string_view object = kind == AdminKind::data ? std::string_view() : request.body;
+  if (has_usable_rules(client, kind, done) &&
+      is_permitted(client, action.permission, request.name, object, done)) {
+    run_action(client, kind, request, done);
   }
-  Authorizer& authorizer = client->authorizer;
-  const KvCode unavailable = client->access->active.loaded ? KvCode::no_quorum : KvCode::starting;
-  if (authorizer.rules_suffice(works_without_quorum(operation.kind), unavailable)) {
-    return authorize_operation(client, operation, request, done);
-  }
-  responder(client->loop, done)(denial_document(authorizer.denial()));
 }
 
 bool closes_all_chains(const BackupRequest& request) {
@@ -234,42 +242,39 @@ class GuardedBackup final : public Implements<KvBackup> {
 }  // namespace
 
 void request_document(ClientContext* client, const char* name, KvDocumentDone* done) {
-  const AdminTable& documents = client->service->operations->documents;
+  const DocumentTable& documents = *client->service->documents;
   const auto found = documents.find(name);
   if (documents.empty()) return responder(client->loop, done)(not_started());
   if (found == documents.end()) {
     return responder(client->loop,
                      done)(error_document(404, "not_found", "no such document", false));
   }
-  const AdminOperation* operation = &found->second;
+  const DocumentSource* source = &found->second;
   const VerbRequest request{name, "", 0, client->authorizer.presented()};
-  if (operation->permission == KvPermission::none)
-    return run_operation(client, *operation, request, done);
+  const auto run = [source, request, respond = responder(client->loop, done)] {
+    source->run(request, respond);
+  };
+  if (source->permission == KvPermission::none) return run_on_first_loop(client, done, run);
   // A document is due within a second, so it is then decided by the last known rules.
-  const auto serve = [client, operation, request, done] {
-    if (!client->access->active.blind)
-      return authorize_operation(client, *operation, request, done);
-    serve_action(client, *operation, request, done);
+  const auto serve = [client, source, request, run, done] {
+    if (client->access->active.blind && !has_usable_rules(client, AdminKind::report, done)) return;
+    if (is_permitted(client, source->permission, request.name, "", done)) {
+      run_on_first_loop(client, done, run);
+    }
   };
   if (!client->rules_are_in_doubt(true) || !client->router()->serving()) return serve();
   client->hold(client->loop->now_ns() + kDocumentWaitNs, serve);
 }
 
 void request_action(ClientContext* client, VerbRequest request, KvDocumentDone* done) {
-  const AdminTable& actions = client->service->operations->actions;
-  const auto found = actions.find(request.name);
-  if (actions.empty()) return responder(client->loop, done)(not_started());
-  if (found == actions.end()) {
-    const std::string text =
-        "this version does not implement the operation \"" + request.name + "\"";
-    return responder(client->loop, done)(error_document(501, "not_implemented", text, false));
-  }
-  const AdminOperation* operation = &found->second;
+  if (!*client->service->actions) return responder(client->loop, done)(not_started());
+  const ActionDeclaration* action = find_action(request.name);
+  if (!action) return responder(client->loop, done)(unknown_action(request.name));
   request.client = client->authorizer.presented();
-  if (!client->rules_are_in_doubt(works_without_quorum(operation->kind))) {
-    return serve_action(client, *operation, request, done);
+  if (!client->rules_are_in_doubt(works_without_quorum(action->kind))) {
+    return serve_action(client, *action, request, done);
   }
-  client->hold(request.deadline_ns, [=] { serve_action(client, *operation, request, done); });
+  client->hold(request.deadline_ns, [=] { serve_action(client, *action, request, done); });
 }
 
 KvBackup* open_backup(ClientContext* client, const BackupRequest& request, KvBackupSink* sink) {

@@ -6,9 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "cluster/verb_fields.h"
+#include "admin/json_fields.h"
 #include "grey/glue/wire.h"
-#include "layout/access_rules.h"
 
 namespace grey::kv {
 namespace {
@@ -76,32 +75,18 @@ AuditQuery::AuditQuery(Loop* loop, PeerRpc* rpc, AuditLog* log) : JobComponent(l
   });
 }
 
-void AuditQuery::add_actions(AdminTable* actions) {
-  const auto run = [this](const VerbRequest& request, const AdminOperation::Respond& respond) {
-    scope_.spawn(query(request), respond);
-  };
-  actions->insert({"access/audit", {KvPermission::admin, AdminKind::report, run}});
+void AuditQuery::add_actions(ActionDispatcher* actions) {
+  actions->serve<action::ReadAuditLog>(&scope_, std::bind_front(&AuditQuery::query, this));
 }
 
-Async<Document> AuditQuery::query(VerbRequest request) {
-  const json::object fields = fields_of(request.body);
-  const json::value* given = fields.if_contains("limit");
-  const int64_t limit = !given ? kDefaultAuditEvents : given->is_int64() ? given->get_int64() : 0;
-  const std::string kind = text_at(fields, "kind");
+Async<Document> AuditQuery::query(const action::ReadAuditLog& arguments, const ActionCall& call) {
+  const int64_t limit = arguments.limit.value_or(kDefaultAuditEvents);
+  const std::string kind = arguments.kind.value_or("");
   if (limit < 1 || limit > kMaxAuditEvents ||
       (!kind.empty() && kind != "action" && kind != "denial")) {
-    co_return error_document(400, "bad_request",
-                             "limit must be 1 to 1000, and kind must be action or denial", false);
+    co_return bad_request("limit must be 1 to 1000, and kind must be action or denial");
   }
-  if (!topology_ || scope_.stopping())
-    co_return error_document(503, "starting", "this node is not serving as a member", true);
-  const ClusterWish& cluster = topology_->control->cluster;
-  if (std::max(cluster.level, cluster.next_level) < kAccessLevel) {
-    co_return error_document(501, "not_implemented",
-                             "the audit files require feature level 3 (greyctl cluster "
-                             "finalize); until then the events are only in the node logs",
-                             false);
-  }
+  if (!topology_ || scope_.stopping()) co_return not_serving();
   std::string body;
   WireWriter writer(&body);
   writer.number(static_cast<uint32_t>(limit));
@@ -114,7 +99,7 @@ Async<Document> AuditQuery::query(VerbRequest request) {
     return true;
   };
   co_await rpc_->ask_members(&scope_, topology->member_numbers(),
-                             rpc_head(MessageType::audit_request) + body, request.deadline_ns,
+                             rpc_head(MessageType::audit_request) + body, call.deadline_ns(),
                              accept);
   co_return merge_audit_replies(*topology, replies, static_cast<size_t>(limit));
 }

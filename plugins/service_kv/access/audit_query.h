@@ -5,7 +5,8 @@
 #include <memory>
 
 #include "access/audit_log.h"
-#include "cluster/admin_operations.h"
+#include "admin/access_arguments.h"
+#include "admin/dispatcher.h"
 #include "runtime/peer_rpc.h"
 
 namespace grey::kv {
@@ -15,13 +16,13 @@ class AuditQuery final : public JobComponent {
  public:
   AuditQuery(Loop* loop, PeerRpc* rpc, AuditLog* log);
 
-  void add_actions(AdminTable* actions);
+  void add_actions(ActionDispatcher* actions);
   void set_topology(const std::shared_ptr<const Topology>& topology) override {
     topology_ = topology;
   }
 
  private:
-  Async<Document> query(VerbRequest request);
+  Async<Document> query(const action::ReadAuditLog& arguments, const ActionCall& call);
 
   PeerRpc* const rpc_;
   std::shared_ptr<const Topology> topology_;

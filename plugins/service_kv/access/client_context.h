@@ -10,8 +10,9 @@
 #include "access/request_metrics.h"
 #include "access/rule_wait.h"
 #include "access/watch_key_memory.h"
+#include "admin/dispatcher.h"
+#include "admin/document_table.h"
 #include "backup/backups.h"
-#include "cluster/admin_operations.h"
 #include "cluster/backup_registry.h"
 #include "quota/quota_gate.h"
 #include "request/router.h"
@@ -27,7 +28,8 @@ namespace grey::kv {
 struct ServiceParts {
   RouterShared* shared = nullptr;
   Backups* const* backups = nullptr;
-  const AdminOperations* operations = nullptr;
+  const DocumentTable* documents = nullptr;
+  ActionDispatcher* const* actions = nullptr;
   const bool* stopping = nullptr;  // on loop 0
   const QuotaGate* quotas = nullptr;
   const HistoryLimit* history = nullptr;

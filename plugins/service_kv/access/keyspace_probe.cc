@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "access/admission.h"
-#include "quota/quota_limits.h"
+#include "layout/quota_limits.h"
 #include "runtime/loops.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "versioned/keyspace_call.h"

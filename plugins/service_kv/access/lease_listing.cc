@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "access/record_walk.h"
-#include "cluster/verb_fields.h"
+#include "admin/data_arguments.h"
 #include "grey/common/base64.h"
 #include "grey/common/keyspace_names.h"
 #include "grey/common/text.h"
@@ -19,7 +19,6 @@
 #include "request/router.h"
 #include "shard/lease_records.h"
 #include "shard/value_record.h"
-#include "txn/level_wait.h"
 
 namespace grey::kv {
 namespace {
@@ -74,28 +73,6 @@ void set_text_or_base64(const std::string& name, std::string_view bytes, json::o
   }
 }
 
-Document lease_listing_error(KvCode code, std::string_view message) {
-  if (code == kUnauthenticated) return error_document(401, "unauthenticated", message, false);
-  if (code == kForbidden) return error_document(403, "forbidden", message, false);
-  switch (code) {
-    case KvCode::bad_request:
-      return error_document(400, "bad_request", message, false);
-    case KvCode::not_found:
-      return error_document(404, "not_found", message, false);
-    case KvCode::busy:
-      return error_document(429, "busy", message, true);
-    case KvCode::not_implemented:
-      return error_document(501, "not_implemented", message, false);
-    case KvCode::starting:
-      return error_document(503, "starting", message, true);
-    case KvCode::no_quorum:
-    case KvCode::read_only:
-      return error_document(503, "no_quorum", message, true);
-    default:
-      return error_document(500, "internal", message, false);
-  }
-}
-
 // The first key from `key` on that has one of the prefixes.
 std::optional<std::string> first_key_within(const NameSet& prefixes, std::string_view key) {
   for (const std::string& prefix : prefixes) {
@@ -109,17 +86,15 @@ std::optional<std::string> first_key_within(const NameSet& prefixes, std::string
 class LeasePage {
  public:
   LeasePage(Router* router, AccessShared* access, const VerbRequest& request)
-      : router_(router),
-        authorizer_(access, router->own_loop(), *request.client),
-        fields_(fields_of(request.body)) {
+      : router_(router), authorizer_(access, router->own_loop(), *request.client) {
     const uint64_t now_ns = router->own_loop()->now_ns();
     walk_.deadline_ns = request.deadline_ns != 0 ? request.deadline_ns : now_ns + kDefaultTimeoutNs;
     const uint64_t left_ns = std::max(walk_.deadline_ns, now_ns) - now_ns;
     walk_.pause_ns = now_ns + std::min(kLeasePageNs, left_ns / 3);
   }
 
-  Async<Document> list_leases() {
-    if (const std::optional<Denial> denial = refusal()) co_return error(*denial);
+  Async<Document> list(const action::ListLeases& arguments) {
+    if (const auto denial = refusal(arguments.limit, arguments.cursor)) co_return error(*denial);
     json::array leases;
     walk_.slots.push_back({0, kSlots});
     walk_.prefix = lease_key(kNoLease);
@@ -131,9 +106,9 @@ class LeasePage {
     co_return page_of("leases", std::move(leases));
   }
 
-  Async<Document> list_keys() {
-    if (const std::optional<Denial> denial = refusal()) co_return error(*denial);
-    const std::string bytes = bytes_from_hex(text_at(fields_, "lease")).value_or("");
+  Async<Document> list(const action::ListLeaseKeys& arguments) {
+    if (const auto denial = refusal(arguments.limit, arguments.cursor)) co_return error(*denial);
+    const std::string bytes = bytes_from_hex(arguments.lease).value_or("");
     LeaseId id{};
     if (bytes.size() != id.size()) {
       co_return error({KvCode::bad_request, "a lease id must be 32 hex digits"});
@@ -166,33 +141,25 @@ class LeasePage {
   }
 
  private:
-  static Document error(const Denial& why) { return lease_listing_error(why.code, why.message); }
+  static Document error(const Denial& why) { return error_document(why.code, why.message); }
 
-  std::optional<Denial> refusal() {
+  std::optional<Denial> refusal(std::optional<int64_t> limit,
+                                const std::optional<std::string>& cursor) {
     if (const KvCode code = router_->serving() ? router_->refusal() : KvCode::starting;
         code != KvCode::ok) {
       return Denial{code, usual_message(code)};
     }
     authorizer_.update();
-    if (const json::value* limit = fields_.if_contains("limit")) {
-      limit_ = limit->is_int64() ? limit->get_int64() : 0;
-    }
+    limit_ = limit.value_or(kMaxListedLeaseItems);
     if (limit_ < 1 || limit_ > kMaxListedLeaseItems) {
       return Denial{KvCode::bad_request, "limit must be 1 to 1000"};
     }
-    if (fields_.contains("cursor")) {
-      const auto start = parse_lease_cursor(text_at(fields_, "cursor"), *router_);
+    if (cursor) {
+      const auto start = parse_lease_cursor(*cursor, *router_);
       if (!start) return Denial{KvCode::bad_request, "the cursor must be the `next` of a page"};
       walk_.start = *start;
     }
-    const ControlState& control = *router_->current_topology()->control;
-    if (control.cluster.level >= kRecordScanLevel) return std::nullopt;
-    if (const uint32_t level = expected_level(control); level == 0 || level >= kRecordScanLevel) {
-      return Denial{KvCode::starting, "the cluster is changing its feature level"};
-    }
-    return Denial{KvCode::not_implemented,
-                  "listing leases and their keys requires feature level 4; upgrade all nodes, then "
-                  "run greyctl cluster finalize"};
+    return std::nullopt;
   }
 
   bool is_restricted() const {
@@ -309,7 +276,6 @@ class LeasePage {
 
   Router* const router_;
   Authorizer authorizer_;
-  const json::object fields_;
   int64_t limit_ = kMaxListedLeaseItems;
   RecordWalk walk_;
   size_t page_bytes_ = 0;
@@ -317,37 +283,30 @@ class LeasePage {
   std::optional<Denial> failure_;
 };
 
-using LeaseListing = Async<Document> (LeasePage::*)();
-
 // Limits the number of pages in progress, and so their memory.
-Async<Document> list_lease_page(Router* router, AccessShared* access, VerbRequest request,
-                                LeaseListing list, uint32_t* running) {
+template <typename Arguments>
+Async<Document> list_lease_page(Router* router, AccessShared* access, const Arguments& arguments,
+                                const ActionCall& call, uint32_t* running) {
   if (*running == kMaxLeaseListings) {
-    co_return lease_listing_error(KvCode::busy, "too many lease listings are running");
+    co_return error_document(KvCode::busy, "too many lease listings are running");
   }
   ++*running;
-  LeasePage page(router, access, request);
-  Async<Document> listing = (page.*list)();
-  Document document = co_await listing;
+  LeasePage page(router, access, call.request);
+  Document document = co_await page.list(arguments);
   --*running;
   co_return document;
 }
 
 }  // namespace
 
-void add_lease_listing(RouterShared* shared, AccessShared* access, AdminTable* actions) {
+void add_lease_listing(RouterShared* shared, AccessShared* access, ActionDispatcher* actions) {
+  Router* router = shared->routers.front().get();
   const auto running = std::make_shared<uint32_t>(0);
-  const auto add = [&](const char* name, LeaseListing list) {
-    const auto run = [shared, access, list, running](const VerbRequest& request,
-                                                     const AdminOperation::Respond& respond) {
-      Router* router = shared->routers.front().get();
-      router->calls()->spawn(list_lease_page(router, access, request, list, running.get()),
-                             respond);
-    };
-    actions->insert({name, {KvPermission::connect, AdminKind::lease_listing, run}});
+  const auto list = [router, access, running](const auto& arguments, const ActionCall& call) {
+    return list_lease_page(router, access, arguments, call, running.get());
   };
-  add("leases/list", &LeasePage::list_leases);
-  add("leases/keys", &LeasePage::list_keys);
+  actions->serve<action::ListLeases>(router->calls(), list);
+  actions->serve<action::ListLeaseKeys>(router->calls(), list);
 }
 
 }  // namespace grey::kv

@@ -3,12 +3,12 @@
 #define GREY_SERVICE_KV_LEASE_LISTING_H_
 
 #include "access/authorizer.h"
-#include "cluster/admin_operations.h"
+#include "admin/dispatcher.h"
 #include "request/router_shared.h"
 
 namespace grey::kv {
 
-void add_lease_listing(RouterShared* shared, AccessShared* access, AdminTable* actions);
+void add_lease_listing(RouterShared* shared, AccessShared* access, ActionDispatcher* actions);
 
 }  // namespace grey::kv
 

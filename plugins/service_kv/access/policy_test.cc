@@ -8,6 +8,7 @@
 #include "access/rule_edits.h"
 #include "access/secrets.h"
 #include "grey/glue/bytes.h"
+#include "testing/rule_requests.h"
 
 namespace grey::kv {
 namespace {

@@ -4,7 +4,6 @@
 #include <boost/json.hpp>
 #include <utility>
 
-#include "cluster/verb_fields.h"
 #include "diagnostics/disk_capacity.h"
 #include "grey/common/base64.h"
 #include "runtime/own_identity.h"
@@ -16,9 +15,7 @@ namespace {
 std::optional<Document> restore_denial(Authorizer* caller, std::string_view prefix) {
   caller->update();
   if (caller->allow("restore", {prefix, kWritesKey, KeyExtent::any})) return std::nullopt;
-  const Denial& denial = caller->denial();
-  if (denial.code == kForbidden) return error_document(403, "forbidden", denial.message, false);
-  return error_document(401, "unauthenticated", denial.message, false);
+  return error_document(caller->denial().code, caller->denial().message);
 }
 
 bool sees_whole_cluster(const Authorizer& caller) {
@@ -71,27 +68,20 @@ RestoreAdmin::RestoreAdmin(RouterShared* shared, AccessShared* access, Gatherer*
       log_(&scope_, access),
       is_first_start_(own_identity(shared->host).number == 0) {}
 
-void RestoreAdmin::add_actions(AdminTable* actions) {
-  using Respond = AdminOperation::Respond;
-  const auto capacity = [this](const VerbRequest& request, const Respond& respond) {
-    scope_.spawn(report_capacity(request), respond);
-  };
-  const auto record = [this](const VerbRequest& request, const Respond& respond) {
-    respond(record_restore(request));
-  };
-  // A `change` would be audited without a limit, so any client could displace other events.
-  actions->insert({
-      {"restores/capacity", {KvPermission::connect, AdminKind::report, capacity}},
-      {"restores/record", {KvPermission::connect, AdminKind::data, record}},
-  });
+void RestoreAdmin::add_actions(ActionDispatcher* actions) {
+  actions->serve<action::GetRestoreCapacity>(&scope_,
+                                             std::bind_front(&RestoreAdmin::report_capacity, this));
+  actions->serve<action::RecordRestore>(&scope_,
+                                        std::bind_front(&RestoreAdmin::record_restore, this));
 }
 
-Async<Document> RestoreAdmin::report_capacity(VerbRequest request) {
-  Authorizer caller(access_, scope_.loop(), *request.client);
+Async<Document> RestoreAdmin::report_capacity(const action::GetRestoreCapacity& /*arguments*/,
+                                              const ActionCall& call) {
+  Authorizer caller(access_, scope_.loop(), *call.request.client);
   if (const std::optional<Document> denial = restore_denial(&caller, "")) co_return *denial;
   const std::shared_ptr<const SurveyedCluster> cluster = co_await survey_.facts();
   if (!cluster || !cluster->view.topology || !cluster->view.topology->knows_placement()) {
-    co_return error_document(503, "starting", "this node is not serving as a member", true);
+    co_return not_serving();
   }
   boost::json::object out;
   out["max_value_bytes"] = shared_->max_value_bytes;
@@ -100,25 +90,28 @@ Async<Document> RestoreAdmin::report_capacity(VerbRequest request) {
   co_return Document{200, boost::json::serialize(out)};
 }
 
-Document RestoreAdmin::record_restore(const VerbRequest& request) {
-  const boost::json::object fields = fields_of(request.body);
-  const std::optional<std::string> prefix = from_base64(text_at(fields, "prefix_base64"));
-  const std::string source = text_at(fields, "source");
+HandlerResult RestoreAdmin::record_restore(const action::RecordRestore& arguments,
+                                           const ActionCall& call) {
+  const std::optional<std::string> prefix = from_base64(arguments.prefix_base64.value_or(""));
+  const std::string& source = arguments.source;
   if (!prefix || source.empty()) {
-    return error_document(400, "bad_request", R"(give a "source", and a "prefix_base64" in base64)",
-                          false);
+    return bad_request(R"(give a "source", and a "prefix_base64" in base64)");
   }
-  Authorizer caller(access_, scope_.loop(), *request.client);
+  Authorizer caller(access_, scope_.loop(), *call.request.client);
   if (const std::optional<Document> denial = restore_denial(&caller, *prefix)) return *denial;
   const std::string object =
       (prefix->empty() ? "all keys" : "the prefix '" + *prefix + "'") + " from " + source;
-  KvBulkDelete event{};
-  event.identity = caller.principal().identity.c_str();
-  event.operation = flag_at(fields, "replace") ? "restore and delete" : "restore";
-  event.object = view_of(object);
-  event.outcome = KvBulkOutcome::started;
-  log_.record(event, request.client->address, false);
-  return {200, "{}"};
+  PlannedChange change;
+  change.finish = [this, object, identity = caller.principal().identity, &arguments, &call](bool) {
+    KvBulkDelete event{};
+    event.identity = identity.c_str();
+    event.operation = arguments.replace ? "restore and delete" : "restore";
+    event.object = view_of(object);
+    event.outcome = KvBulkOutcome::started;
+    log_.record(event, call.request.client->address, false);
+    return respond_with({200, "{}"});
+  };
+  return change;
 }
 
 void RestoreAdmin::set_topology(const std::shared_ptr<const Topology>& topology) {

@@ -7,7 +7,8 @@
 
 #include "access/authorizer.h"
 #include "access/bulk_delete_log.h"
-#include "cluster/admin_operations.h"
+#include "admin/data_arguments.h"
+#include "admin/dispatcher.h"
 #include "diagnostics/fact_survey.h"
 #include "quota/quota_monitor.h"
 
@@ -19,14 +20,15 @@ class RestoreAdmin final : public JobComponent {
   RestoreAdmin(RouterShared* shared, AccessShared* access, Gatherer* gatherer,
                const QuotaMonitor* quotas);
 
-  void add_actions(AdminTable* actions);
+  void add_actions(ActionDispatcher* actions);
   // Audits an offline restore when its cluster first runs.
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   void stop(Stopped stopped) override;
 
  private:
-  Async<Document> report_capacity(VerbRequest request);
-  Document record_restore(const VerbRequest& request);
+  Async<Document> report_capacity(const action::GetRestoreCapacity& arguments,
+                                  const ActionCall& call);
+  HandlerResult record_restore(const action::RecordRestore& arguments, const ActionCall& call);
 
   RouterShared* const shared_;
   AccessShared* const access_;

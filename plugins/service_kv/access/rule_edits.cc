@@ -1,9 +1,7 @@
 #include "access/rule_edits.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 #include <cctype>
-#include <initializer_list>
 #include <utility>
 
 #include "access/secrets.h"
@@ -13,8 +11,6 @@
 
 namespace grey::kv {
 namespace {
-
-namespace json = boost::json;
 
 constexpr size_t kMaxAccessNameBytes = 64;
 constexpr size_t kMaxCertificateNameBytes = 253;
@@ -34,48 +30,7 @@ std::string shown(std::string_view text) {
   return json_string(redact_secrets(text, kMaxAccessNameBytes));
 }
 
-// A misspelt field would silently give a role other rights than intended.
-void expect_fields(const json::object& fields, std::initializer_list<std::string_view> known) {
-  for (const auto& field : fields) {
-    const std::string_view key = field.key();
-    if (std::find(known.begin(), known.end(), key) == known.end())
-      reject("unknown field " + shown(key));
-  }
-}
-
-// Null counts as missing.
-const json::value* field_at(const json::object& fields, std::string_view name) {
-  const json::value* value = fields.if_contains(name);
-  return value && !value->is_null() ? value : nullptr;
-}
-
-std::string string_at(const json::object& fields, const std::string& name) {
-  const json::value* value = field_at(fields, name);
-  if (!value || !value->is_string()) reject("\"" + name + "\" must be a string");
-  return std::string(value->get_string());
-}
-
-bool switch_at(const json::object& fields, const std::string& name) {
-  const json::value* value = field_at(fields, name);
-  if (value && !value->is_bool()) reject("\"" + name + "\" must be true or false");
-  return value && value->get_bool();
-}
-
-NameSet strings_at(const json::object& fields, const std::string& name) {
-  const json::value* value = field_at(fields, name);
-  NameSet strings;
-  if (!value) return strings;
-  const auto is_string = [](const json::value& item) { return item.is_string(); };
-  if (!value->is_array() ||
-      !std::all_of(value->get_array().begin(), value->get_array().end(), is_string)) {
-    reject("\"" + name + "\" must be a list of strings");
-  }
-  for (const json::value& item : value->get_array()) strings.emplace(item.get_string());
-  return strings;
-}
-
-std::string name_at(const json::object& fields) {
-  std::string name = string_at(fields, "name");
+std::string checked_name(std::string name) {
   const auto is_alphanumeric = [](unsigned char c) { return c < 0x80 && std::isalnum(c) != 0; };
   const auto is_allowed = [&](char c) {
     return is_alphanumeric(c) || c == '.' || c == '_' || c == '-';
@@ -88,8 +43,7 @@ std::string name_at(const json::object& fields) {
   return name;
 }
 
-std::string identity_at(const json::object& fields) {
-  std::string identity = string_at(fields, "identity");
+std::string checked_identity(std::string identity) {
   if (identity == kAnonymous) return identity;
   std::string_view name = identity;
   name.remove_prefix(name.starts_with("cert:") ? 5 : name.size());
@@ -105,9 +59,10 @@ std::string identity_at(const json::object& fields) {
   return identity;
 }
 
-NameSet prefixes_at(const json::object& fields, const std::string& name) {
-  NameSet prefixes = strings_at(fields, name);
-  for (const std::string& encoded : strings_at(fields, name + "_base64")) {
+NameSet checked_prefixes(const std::string& name, const std::vector<std::string>& texts,
+                         const std::vector<std::string>& base64) {
+  NameSet prefixes(texts.begin(), texts.end());
+  for (const std::string& encoded : base64) {
     const auto prefix = from_base64(encoded);
     if (!prefix) reject("\"" + name + "_base64\" must be a list of base64 strings");
     prefixes.insert(*prefix);
@@ -119,8 +74,8 @@ NameSet prefixes_at(const json::object& fields, const std::string& name) {
   return prefixes;
 }
 
-NameSet roles_at(const json::object& fields) {
-  NameSet roles = strings_at(fields, "roles");
+NameSet checked_roles(const std::vector<std::string>& names) {
+  NameSet roles(names.begin(), names.end());
   if (roles.empty()) reject("\"roles\" must name at least one role");
   return roles;
 }
@@ -132,33 +87,84 @@ void require_roles(const AccessRules& rules, const NameSet& roles) {
   }
 }
 
-std::string custom_role_at(const json::object& fields) {
-  std::string name = name_at(fields);
+std::string checked_custom_role(const std::string& name) {
   if (name == kAdminRole) reject("the role admin is built in and cannot be changed");
-  return name;
+  return checked_name(name);
 }
 
-RuleEdit parse_set_role(const json::object& fields) {
-  expect_fields(fields,
-                {"name", "read", "write", "read_base64", "write_base64", "cluster", "rate"});
-  Role role{prefixes_at(fields, "read"), prefixes_at(fields, "write")};
-  const std::string cluster = field_at(fields, "cluster") ? string_at(fields, "cluster") : "none";
+// 0 if no TTL is given.
+uint64_t token_expiry_ms(const std::optional<std::string>& ttl, uint64_t now_ms) {
+  if (!ttl) return 0;
+  const auto ttl_ms = parse_duration_ms(*ttl, kMaxTokenTtlMs);
+  if (!ttl_ms || *ttl_ms == 0)
+    reject("the TTL must be a positive duration such as 12h or 90d, and at most 100 years");
+  return now_ms + *ttl_ms;
+}
+
+uint64_t token_overlap_ms(const std::optional<std::string>& overlap) {
+  if (!overlap) return kDefaultOverlapMs;
+  const std::string& text = *overlap;
+  const auto overlap_ms = parse_duration_ms(text == "0" ? "0s" : text, kMaxOverlapMs);
+  if (!overlap_ms) reject("the overlap must be 0 or a duration such as 10m or 1h, and at most 90d");
+  return *overlap_ms;
+}
+
+// The hash of a secret that the client has chosen, or else `otherwise`.
+TokenHash chosen_secret_hash(const std::optional<std::string>& hex, const TokenHash& otherwise) {
+  if (!hex) return otherwise;
+  const std::string& text = *hex;
+  TokenHash hash{};
+  if (text.size() != 2 * hash.size() || text.find_first_not_of(kSecretDigits) != text.npos) {
+    reject("\"secret_sha256\" must be 64 lowercase hexadecimal digits");
+  }
+  for (size_t i = 0; i < hash.size(); ++i) {
+    hash[i] = static_cast<uint8_t>(16 * kSecretDigits.find(text[2 * i]) +
+                                   kSecretDigits.find(text[2 * i + 1]));
+  }
+  if (hash == sha256("")) reject("\"secret_sha256\" is the hash of an empty secret");
+  return hash;
+}
+
+// Earlier secrets keep their overlap, or get the shorter one. If the response to a rotation is
+// lost, repeating it therefore does not cut off the clients that have the deployed secret.
+void replace_secret(TokenRecord* token, const NewToken& fresh, uint64_t overlap_ms) {
+  uint64_t end_ms = fresh.now_ms + overlap_ms;
+  if (token->expires_ms != 0) end_ms = std::min(end_ms, token->expires_ms);
+  token->replaced.emplace(std::exchange(token->hash, fresh.hash), end_ms);
+  for (auto& [hash, until_ms] : token->replaced) until_ms = std::min(until_ms, end_ms);
+}
+
+bool has_admin(const AccessRules& rules, uint64_t now_ms) {
+  const auto is_admin_token = [now_ms](const auto& token) {
+    return token.second.roles.contains(kAdminRole) && !token.second.expired(now_ms);
+  };
+  const auto is_admin_grant = [](const auto& grant) { return grant.second.contains(kAdminRole); };
+  return std::any_of(rules.tokens.begin(), rules.tokens.end(), is_admin_token) ||
+         std::any_of(rules.grants.begin(), rules.grants.end(), is_admin_grant);
+}
+
+}  // namespace
+
+RuleEdit rule_edit(const action::SetRole& arguments) {
+  Role role{checked_prefixes("read", arguments.read, arguments.read_base64),
+            checked_prefixes("write", arguments.write, arguments.write_base64)};
+  const std::string cluster = arguments.cluster.value_or("none");
   if (cluster != "none" && cluster != "read" && cluster != "write")
     reject("\"cluster\" must be none, read or write");
   if (cluster != "none")
     role.cluster = cluster == "read" ? ClusterRight::read : ClusterRight::write;
-  if (const json::value* rate = field_at(fields, "rate")) {
-    if (!rate->is_int64() || rate->get_int64() < 0 || rate->get_int64() > kMaxRate) {
-      reject("\"rate\" must be an integer from 0 (unlimited) to " + std::to_string(kMaxRate));
-    }
-    role.rate = static_cast<uint32_t>(rate->get_int64());
+  const int64_t rate = arguments.rate.value_or(0);
+  if (rate < 0 || rate > kMaxRate) {
+    reject("\"rate\" must be an integer from 0 (unlimited) to " + std::to_string(kMaxRate));
   }
-  return [name = custom_role_at(fields), role](AccessRules* rules) { rules->roles[name] = role; };
+  role.rate = static_cast<uint32_t>(rate);
+  return [name = checked_custom_role(arguments.name), role](AccessRules* rules) {
+    rules->roles[name] = role;
+  };
 }
 
-RuleEdit parse_delete_role(const json::object& fields) {
-  expect_fields(fields, {"name"});
-  return [name = custom_role_at(fields)](AccessRules* rules) {
+RuleEdit rule_edit(const action::DeleteRole& arguments) {
+  return [name = checked_custom_role(arguments.name)](AccessRules* rules) {
     const auto refuse = [&name](const std::string& user) {
       throw EditError{409, "the role " + name + " is used by " + user + "; revoke that first"};
     };
@@ -172,44 +178,12 @@ RuleEdit parse_delete_role(const json::object& fields) {
   };
 }
 
-// 0 if no TTL is given.
-uint64_t expiry_at(const json::object& fields, uint64_t now_ms) {
-  if (!field_at(fields, "ttl")) return 0;
-  const auto ttl_ms = parse_duration_ms(string_at(fields, "ttl"), kMaxTokenTtlMs);
-  if (!ttl_ms || *ttl_ms == 0)
-    reject("the TTL must be a positive duration such as 12h or 90d, and at most 100 years");
-  return now_ms + *ttl_ms;
-}
-
-uint64_t overlap_at(const json::object& fields) {
-  if (!field_at(fields, "overlap")) return kDefaultOverlapMs;
-  const std::string text = string_at(fields, "overlap");
-  const auto overlap_ms = parse_duration_ms(text == "0" ? "0s" : text, kMaxOverlapMs);
-  if (!overlap_ms) reject("the overlap must be 0 or a duration such as 10m or 1h, and at most 90d");
-  return *overlap_ms;
-}
-
-// The hash of a secret that the client has chosen, or else `otherwise`.
-TokenHash secret_hash_at(const json::object& fields, const TokenHash& otherwise) {
-  if (!field_at(fields, "secret_sha256")) return otherwise;
-  const std::string text = string_at(fields, "secret_sha256");
-  TokenHash hash{};
-  if (text.size() != 2 * hash.size() || text.find_first_not_of(kSecretDigits) != text.npos) {
-    reject("\"secret_sha256\" must be 64 lowercase hexadecimal digits");
-  }
-  for (size_t i = 0; i < hash.size(); ++i) {
-    hash[i] = static_cast<uint8_t>(16 * kSecretDigits.find(text[2 * i]) +
-                                   kSecretDigits.find(text[2 * i + 1]));
-  }
-  if (hash == sha256("")) reject("\"secret_sha256\" is the hash of an empty secret");
-  return hash;
-}
-
-RuleEdit parse_create_token(const json::object& fields, const NewToken& fresh) {
-  expect_fields(fields, {"name", "roles", "ttl", "secret_sha256"});
-  const TokenRecord token{secret_hash_at(fields, fresh.hash), roles_at(fields), fresh.now_ms,
-                          expiry_at(fields, fresh.now_ms)};
-  return [name = name_at(fields), token, is_chosen = token.hash != fresh.hash](AccessRules* rules) {
+RuleEdit rule_edit(const action::CreateToken& arguments, const NewToken& fresh) {
+  const TokenRecord token{chosen_secret_hash(arguments.secret_sha256, fresh.hash),
+                          checked_roles(arguments.roles), fresh.now_ms,
+                          token_expiry_ms(arguments.ttl, fresh.now_ms)};
+  return [name = checked_name(arguments.name), token,
+          is_chosen = token.hash != fresh.hash](AccessRules* rules) {
     require_roles(*rules, token.roles);
     for (const auto& [other, record] : rules->tokens) {
       if (is_chosen && other != name &&
@@ -228,19 +202,9 @@ RuleEdit parse_create_token(const json::object& fields, const NewToken& fresh) {
   };
 }
 
-// Earlier secrets keep their overlap, or get the shorter one. If the response to a rotation is
-// lost, repeating it therefore does not cut off the clients that have the deployed secret.
-void replace_secret(TokenRecord* token, const NewToken& fresh, uint64_t overlap_ms) {
-  uint64_t end_ms = fresh.now_ms + overlap_ms;
-  if (token->expires_ms != 0) end_ms = std::min(end_ms, token->expires_ms);
-  token->replaced.emplace(std::exchange(token->hash, fresh.hash), end_ms);
-  for (auto& [hash, until_ms] : token->replaced) until_ms = std::min(until_ms, end_ms);
-}
-
-RuleEdit parse_rotate_token(const json::object& fields, const NewToken& fresh) {
-  expect_fields(fields, {"name", "overlap", "ttl"});
-  return [name = name_at(fields), overlap_ms = overlap_at(fields),
-          expires_ms = expiry_at(fields, fresh.now_ms), fresh](AccessRules* rules) {
+RuleEdit rule_edit(const action::RotateToken& arguments, const NewToken& fresh) {
+  return [name = checked_name(arguments.name), overlap_ms = token_overlap_ms(arguments.overlap),
+          expires_ms = token_expiry_ms(arguments.ttl, fresh.now_ms), fresh](AccessRules* rules) {
     const auto found = rules->tokens.find(name);
     if (found == rules->tokens.end()) throw EditError{404, "no such token: " + name};
     TokenRecord& token = found->second;
@@ -262,69 +226,40 @@ RuleEdit parse_rotate_token(const json::object& fields, const NewToken& fresh) {
   };
 }
 
-RuleEdit parse_revoke_token(const json::object& fields) {
-  expect_fields(fields, {"name"});
-  return [name = name_at(fields)](AccessRules* rules) {
+RuleEdit rule_edit(const action::RevokeToken& arguments) {
+  return [name = checked_name(arguments.name)](AccessRules* rules) {
     if (rules->tokens.erase(name) == 0) throw EditError{404, "no such token: " + name};
   };
 }
 
-RuleEdit parse_grant(const json::object& fields) {
-  expect_fields(fields, {"identity", "roles"});
-  return [identity = identity_at(fields), roles = roles_at(fields)](AccessRules* rules) {
+RuleEdit rule_edit(const action::AddGrant& arguments) {
+  return [identity = checked_identity(arguments.identity),
+          roles = checked_roles(arguments.roles)](AccessRules* rules) {
     require_roles(*rules, roles);
     rules->grants[identity].insert(roles.begin(), roles.end());
   };
 }
 
-RuleEdit parse_revoke_grant(const json::object& fields) {
-  expect_fields(fields, {"identity", "role"});
-  std::optional<std::string> role;
-  if (field_at(fields, "role")) role = string_at(fields, "role");
-  return [identity = identity_at(fields), role](AccessRules* rules) {
-    const auto grant = rules->grants.find(identity);
-    if (grant == rules->grants.end() || (role && grant->second.erase(*role) == 0)) {
-      throw EditError{404, "no such grant for " + shown(identity)};
-    }
-    if (!role || grant->second.empty()) rules->grants.erase(grant);
-  };
+RuleEdit rule_edit(const action::RevokeGrant& arguments) {
+  return
+      [identity = checked_identity(arguments.identity), role = arguments.role](AccessRules* rules) {
+        const auto grant = rules->grants.find(identity);
+        if (grant == rules->grants.end() || (role && grant->second.erase(*role) == 0)) {
+          throw EditError{404, "no such grant for " + shown(identity)};
+        }
+        if (!role || grant->second.empty()) rules->grants.erase(grant);
+      };
 }
 
-RuleEdit parse_enable(const json::object& fields) {
-  expect_fields(fields, {"audit_only", "allow_plaintext"});
-  return [audit_only = switch_at(fields, "audit_only"),
-          plaintext = switch_at(fields, "allow_plaintext")](AccessRules* rules) {
+RuleEdit rule_edit(const action::EnableAccess& arguments) {
+  return [audit_only = arguments.audit_only,
+          plaintext = arguments.allow_plaintext](AccessRules* rules) {
     rules->mode = audit_only ? KvAccessMode::audit_only : KvAccessMode::enforced;
     rules->allow_plaintext = plaintext;
   };
 }
 
-bool has_admin(const AccessRules& rules, uint64_t now_ms) {
-  const auto is_admin_token = [now_ms](const auto& token) {
-    return token.second.roles.contains(kAdminRole) && !token.second.expired(now_ms);
-  };
-  const auto is_admin_grant = [](const auto& grant) { return grant.second.contains(kAdminRole); };
-  return std::any_of(rules.tokens.begin(), rules.tokens.end(), is_admin_token) ||
-         std::any_of(rules.grants.begin(), rules.grants.end(), is_admin_grant);
-}
-
-}  // namespace
-
-RuleEdit parse_rule_edit(std::string_view name, const std::string& arguments,
-                         const NewToken& token) {
-  boost::system::error_code failure;
-  const json::value value = json::parse(arguments.empty() ? "{}" : arguments, failure);
-  if (failure || !value.is_object()) reject("the body must be a JSON object");
-  const json::object& fields = value.get_object();
-  if (name == "access/roles/set") return parse_set_role(fields);
-  if (name == "access/roles/delete") return parse_delete_role(fields);
-  if (name == "access/tokens/create") return parse_create_token(fields, token);
-  if (name == "access/tokens/rotate") return parse_rotate_token(fields, token);
-  if (name == "access/tokens/revoke") return parse_revoke_token(fields);
-  if (name == "access/grants/add") return parse_grant(fields);
-  if (name == "access/grants/revoke") return parse_revoke_grant(fields);
-  if (name == "access/enable") return parse_enable(fields);
-  expect_fields(fields, {});
+RuleEdit rule_edit(const action::DisableAccess& /*arguments*/) {
   return [](AccessRules* rules) { rules->mode = KvAccessMode::off; };
 }
 

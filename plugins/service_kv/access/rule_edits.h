@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "access/policy.h"
+#include "admin/access_arguments.h"
 
 namespace grey::kv {
 
@@ -24,10 +25,16 @@ struct NewToken {
   uint64_t now_ms = 0;
 };
 
-// Parses the action `name`, such as "access/roles/set", with its JSON arguments. Throws EditError.
-// `token` is used only by "access/tokens/create" and "access/tokens/rotate".
-RuleEdit parse_rule_edit(std::string_view name, const std::string& arguments,
-                         const NewToken& token);
+// The edit of each action. They throw EditError for an invalid argument.
+RuleEdit rule_edit(const action::SetRole& arguments);
+RuleEdit rule_edit(const action::DeleteRole& arguments);
+RuleEdit rule_edit(const action::CreateToken& arguments, const NewToken& fresh);
+RuleEdit rule_edit(const action::RotateToken& arguments, const NewToken& fresh);
+RuleEdit rule_edit(const action::RevokeToken& arguments);
+RuleEdit rule_edit(const action::AddGrant& arguments);
+RuleEdit rule_edit(const action::RevokeGrant& arguments);
+RuleEdit rule_edit(const action::EnableAccess& arguments);
+RuleEdit rule_edit(const action::DisableAccess& arguments);
 
 // Forgets the replaced secrets whose overlap has ended.
 void drop_ended_overlaps(AccessRules* rules, uint64_t now_ms);

@@ -1,12 +1,10 @@
 #include "cluster/backup_registry.h"
 
 #include <algorithm>
+#include <boost/json.hpp>
 #include <utility>
 
 #include "cluster/backup_status.h"
-#include "cluster/change_failure.h"
-#include "cluster/previews.h"
-#include "cluster/verb_fields.h"
 
 namespace grey::kv {
 namespace {
@@ -26,16 +24,6 @@ Ref<Instrument> backup_gauge(Host* host, const char* name, const char* help) {
       host->meter()->instrument(MetricKind::gauge, name, help, "", nullptr, 0));
 }
 
-// A one-off backup claims nothing, so an operator's trial does not lock an agent out.
-RepositoryUse reported_repository(const VerbRequest& request) {
-  const boost::json::object fields = fields_of(request.body);
-  RepositoryUse use;
-  BackupReport report;
-  if (!parse_repository_name(fields, &use.name).empty()) return {};
-  use.claims = parse_backup_report(fields, INT64_MAX, &report).empty() && report.is_scheduled();
-  return use;
-}
-
 }  // namespace
 
 std::string BackupRegistry::OwnerQuery::owner_in(const ControlState& state) const {
@@ -50,16 +38,11 @@ bool BackupRegistry::Change::attempt(uint64_t now_ms, ControlState* state) {
 bool BackupRegistry::Change::edit(uint64_t now_ms, ControlState* state) {
   response = {200, "{}"};
   bool changed = false;
-  if (state->cluster.level < kBackupReportLevel) {
-    response = error_document(501, "not_implemented",
-                              "backup reports require feature level 4; upgrade all nodes, then run "
-                              "greyctl cluster finalize",
-                              false);
-  } else if (query) {
+  if (query) {
     response.json = query->owner_in(*state);
     changed = response.json.empty() && !query->claimant.empty();
     if (changed) set_backup_owner(query->name, query->claimant, now_ms, state);
-  } else if (report) {
+  } else {
     const BackupReportOutcome outcome = store_backup_report(name, *report, now_ms, state);
     changed = outcome == BackupReportOutcome::stored;
     if (outcome == BackupReportOutcome::too_many) {
@@ -70,20 +53,12 @@ bool BackupRegistry::Change::edit(uint64_t now_ms, ControlState* state) {
                              "--forget-repository NAME",
                          false);
     }
-  } else {
-    changed = erase_backup_owner(name, state);
-    changed = erase_backup_report(name, state) || changed;
-    if (!changed && !progress.proposed()) {  // an earlier attempt may have erased it
-      response = error_document(404, "not_found", "no backup repository is named " + name, false);
-    }
   }
   return changed;
 }
 
 Document BackupRegistry::Change::failure() const {
-  const ChangeOutcome outcome = progress.outcome(KvCode::no_quorum);
-  if (outcome != ChangeOutcome::level_pending) return change_failure(outcome);
-  return nobody_leads("the cluster is still raising its feature level");
+  return change_failure(progress.outcome(KvCode::no_quorum));
 }
 
 BackupRegistry::BackupRegistry(Host* host, Control* control)
@@ -97,39 +72,10 @@ BackupRegistry::BackupRegistry(Host* host, Control* control)
                             "Backup repositories whose newest restore point is older than their "
                             "schedule allows.")) {}
 
-void BackupRegistry::add_actions(AdminTable* actions) {
-  using Respond = AdminOperation::Respond;
-  const auto listing = [this](const VerbRequest&, const Respond& respond) { respond(list()); };
-  const auto change = [this](bool forgets) {
-    return [this, forgets](const VerbRequest& request, const Respond& respond) {
-      enqueue(request, respond, forgets);
-    };
-  };
-  actions->insert({
-      {"backups/list", {KvPermission::cluster_read, AdminKind::report, listing}},
-      // Not a `change`: a report every minute would crowd out the audit log.
-      {"backups/report",
-       {KvPermission::read_all, AdminKind::report, change(false), reported_repository}},
-      {"backups/forget", {KvPermission::cluster_write, AdminKind::change, change(true)}},
-  });
-  add_preview(actions, "backups/forget",
-              [this](const VerbRequest& request, const Respond& respond) {
-                scope_.spawn(preview_forget(request), respond);
-              });
-}
-
-Async<Document> BackupRegistry::preview_forget(VerbRequest request) {
-  if (!serving_) co_return registry_unavailable();
-  Change trial;
-  const std::string problem = parse_repository_name(fields_of(request.body), &trial.name);
-  if (!problem.empty()) co_return error_document(400, "bad_request", problem, false);
-  const auto check = [&trial](ControlState* state) {
-    trial.attempt(0, state);
-    return false;
-  };
-  const KvCode code = co_await control_->writer()->change(check, request.deadline_ns);
-  if (trial.progress.outcome(code) != ChangeOutcome::confirmed) co_return trial.failure();
-  co_return trial.progress.proposed() ? preview_document(true) : trial.response;
+void BackupRegistry::add_actions(ActionDispatcher* actions) {
+  actions->serve<action::ListBackups>(&scope_, [this](const auto&, const auto&) { return list(); });
+  actions->serve<action::ReportBackup>(&scope_, std::bind_front(&BackupRegistry::report, this));
+  actions->serve<action::ForgetBackup>(&scope_, std::bind_front(&BackupRegistry::forget, this));
 }
 
 void BackupRegistry::set_topology(const std::shared_ptr<const Topology>& topology) {
@@ -157,40 +103,65 @@ Document BackupRegistry::list() const {
   return {200, boost::json::serialize(out)};
 }
 
-void BackupRegistry::enqueue(const VerbRequest& request, const AdminOperation::Respond& respond,
-                             bool forgets) {
-  const boost::json::object fields = fields_of(request.body);
+HandlerResult BackupRegistry::report(const action::ReportBackup& arguments,
+                                     const ActionCall& call) {
   Change change;
-  change.respond = respond;
-  change.deadline_ns = request.deadline_ns;
-  std::string problem = parse_repository_name(fields, &change.name);
-  if (problem.empty() && !forgets) {
-    problem = parse_backup_report(fields, host_->clock()->wall_ms(), &change.report.emplace());
+  change.name = arguments.name;
+  change.deadline_ns = call.deadline_ns();
+  std::string problem = check_repository_name(arguments.name);
+  if (problem.empty()) {
+    problem = make_backup_report(arguments, host_->clock()->wall_ms(), &change.report.emplace());
   }
-  if (!problem.empty()) return respond(error_document(400, "bad_request", problem, false));
-  add(std::move(change));
+  if (!problem.empty()) return bad_request(problem);
+  return PlannedChange{.finish = [this, change](bool) { return write_in_batch(change); }};
+}
+
+HandlerResult BackupRegistry::forget(const action::ForgetBackup& arguments,
+                                     const ActionCall& /*call*/) {
+  const std::string problem = check_repository_name(arguments.name);
+  if (!problem.empty()) return bad_request(problem);
+  PlannedChange change;
+  change.edit = [name = arguments.name](ControlState* state, bool is_retry) -> EditResult {
+    const bool had_owner = erase_backup_owner(name, state);
+    const bool existed = erase_backup_report(name, state) || had_owner;
+    if (existed || is_retry) return existed;
+    return error_document(KvCode::not_found, "no backup repository is named " + name);
+  };
+  change.finish = [this](bool) { return respond_once_loaded(); };
+  return change;
+}
+
+Async<Document> BackupRegistry::respond_once_loaded() {
+  co_await load_changes();
+  co_return Document{200, "{}"};
+}
+
+// Reads the control state, so that this node shows the changes once it has responded.
+Async<> BackupRegistry::load_changes() {
+  const auto read = [](ControlState*) { return false; };
+  co_await control_->writer()->change(read, scope_.now_ns());
 }
 
 Async<std::optional<std::string>> BackupRegistry::find_owner(OwnerQuery query,
                                                              uint64_t deadline_ns) {
-  Awaited<Document> responded;
   Change change;
-  change.respond = responded.callback();
   change.deadline_ns = deadline_ns;
   change.query = std::move(query);
-  add(std::move(change));
-  Document response = co_await responded;
+  Document response = co_await write_in_batch(std::move(change));
   if (response.http_status != 200) co_return std::nullopt;
   co_return std::move(response.json);
 }
 
-void BackupRegistry::add(Change change) {
-  if (!is_serving()) return change.respond(registry_unavailable());
+Async<Document> BackupRegistry::write_in_batch(Change change) {
+  if (!is_serving()) co_return registry_unavailable();
   if (waiting_.size() + batch_.size() >= kMaxWaitingReports) {
-    return change.respond(error_document(429, "busy", "too many backup reports are waiting", true));
+    co_return error_document(KvCode::busy, "too many backup reports are waiting");
   }
+  Awaited<Document> responded;
+  change.respond = responded.callback();
   waiting_.push_back(std::move(change));
   if (!is_writing_) scope_.spawn(write_batches());
+  co_return co_await responded;
 }
 
 Async<> BackupRegistry::write_batches() {
@@ -228,9 +199,7 @@ Async<KvCode> BackupRegistry::write_batch() {
   const KvCode code = co_await control_->writer()->change(edit, deadline_ns);
   if (code == KvCode::ok &&
       std::ranges::any_of(batch_, &ControlChange::proposed, &Change::progress)) {
-    // Reads the control state, so that this node shows the changes once it has responded.
-    const auto read = [](ControlState*) { return false; };
-    co_await control_->writer()->change(read, scope_.now_ns());
+    co_await load_changes();
   }
   co_return code;
 }

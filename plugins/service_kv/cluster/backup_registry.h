@@ -11,7 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "cluster/admin_operations.h"
+#include "admin/data_arguments.h"
+#include "admin/dispatcher.h"
 #include "control/control.h"
 #include "control/control_change.h"
 #include "layout/backup_reports.h"
@@ -36,7 +37,7 @@ class BackupRegistry final : public JobComponent {
   // The current owner, or nothing if that cannot be confirmed.
   Async<std::optional<std::string>> find_owner(OwnerQuery query, uint64_t deadline_ns);
 
-  void add_actions(AdminTable* actions);
+  void add_actions(ActionDispatcher* actions);
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   void set_expelled(const std::string& why) override;
   void stop(Stopped stopped) override;
@@ -48,20 +49,22 @@ class BackupRegistry final : public JobComponent {
     bool edit(uint64_t now_ms, ControlState* state);
     Document failure() const;
 
-    AdminOperation::Respond respond;
+    std::function<void(Document)> respond;
     uint64_t deadline_ns = 0;
     std::string name;
-    std::optional<BackupReport> report;  // none: the repository is forgotten
-    std::optional<OwnerQuery> query;     // instead of both; its response is the owner
+    std::optional<BackupReport> report;
+    std::optional<OwnerQuery> query;  // instead of a report; its response is the owner
     ControlChange progress{kBackupReportLevel};
     Document response;  // of the latest attempt
   };
 
   bool is_serving() const { return serving_ && !scope_.stopping(); }
   Document list() const;
-  void enqueue(const VerbRequest& request, const AdminOperation::Respond& respond, bool forgets);
-  void add(Change change);
-  Async<Document> preview_forget(VerbRequest request);
+  HandlerResult report(const action::ReportBackup& arguments, const ActionCall& call);
+  HandlerResult forget(const action::ForgetBackup& arguments, const ActionCall& call);
+  Async<Document> write_in_batch(Change change);
+  Async<Document> respond_once_loaded();
+  Async<> load_changes();
   Async<> write_batches();
   Async<KvCode> write_batch();
   void update_gauges();

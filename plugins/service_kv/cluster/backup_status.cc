@@ -1,9 +1,9 @@
 #include "cluster/backup_status.h"
 
+#include <boost/json.hpp>
 #include <utility>
 
 #include "cluster/time_text.h"
-#include "cluster/verb_fields.h"
 #include "grey/common/client_identity.h"
 #include "grey/common/text.h"
 
@@ -15,28 +15,8 @@ constexpr size_t kMaxReportTextBytes = 512;
 // A restore point in the future would hide an overdue repository until then.
 constexpr uint64_t kMaxRestorePointLeadMs = 300'000;
 
-std::string check_report_field(std::string_view name, const boost::json::value& value) {
-  const char* expected = nullptr;
-  if (name == "name" || name == "repository" || name == "error") {
-    if (!value.is_string()) expected = "a string";
-  } else if (name == "newest_ms" || name == "max_age_ms") {
-    if (!value.is_int64() || value.get_int64() < 0) expected = "an integer from 0 to 2^63 - 1";
-  } else if (name == "continuous" || name == "encrypted") {
-    if (!value.is_bool()) expected = "true or false";
-  } else {
-    return "a report has only the fields name, repository, newest_ms, max_age_ms, continuous, "
-           "encrypted and error";
-  }
-  return expected ? "\"" + std::string(name) + "\" must be " + expected : "";
-}
-
-std::string report_text(const boost::json::object& fields, const char* name) {
-  return to_utf8(redact_secrets(text_at(fields, name), kMaxReportTextBytes));
-}
-
-uint64_t report_number(const boost::json::object& fields, const char* name) {
-  const boost::json::value* value = fields.if_contains(name);
-  return value ? static_cast<uint64_t>(value->get_int64()) : 0;
+std::string report_text(const std::string& text) {
+  return to_utf8(redact_secrets(text, kMaxReportTextBytes));
 }
 
 std::string overdue_reason(const BackupReport& report) {
@@ -48,34 +28,38 @@ std::string overdue_reason(const BackupReport& report) {
 
 }  // namespace
 
-std::string parse_repository_name(const boost::json::object& fields, std::string* name) {
-  *name = text_at(fields, "name");
+std::string check_repository_name(const std::string& name) {
   const bool valid =
-      !name->empty() && name->size() <= kMaxRepositoryNameBytes &&
-      name->find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
+      !name.empty() && name.size() <= kMaxRepositoryNameBytes &&
+      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
   return valid ? ""
                : "a repository's name must be 1 to 64 lowercase letters, digits or hyphens; "
                  "greyctl cluster status shows the names";
 }
 
-std::string parse_backup_report(const boost::json::object& fields, uint64_t now_ms,
-                                BackupReport* report) {
-  for (const auto& field : fields) {
-    std::string problem = check_report_field(field.key(), field.value());
-    if (!problem.empty()) return problem;
+std::string make_backup_report(const action::ReportBackup& arguments, uint64_t now_ms,
+                               BackupReport* report) {
+  if (arguments.repository.empty()) return R"("repository" must not be empty)";
+  if (arguments.newest_ms < 0 || arguments.max_age_ms.value_or(0) < 0) {
+    return R"("newest_ms" and "max_age_ms" must not be negative)";
   }
-  report->repository = report_text(fields, "repository");
-  if (report->repository.empty() || !fields.contains("newest_ms")) {
-    return R"(a report needs "repository" and "newest_ms")";
-  }
-  report->newest_ms = report_number(fields, "newest_ms");
-  report->max_age_ms = report_number(fields, "max_age_ms");
-  report->continuous = flag_at(fields, "continuous");
-  if (fields.contains("encrypted")) report->encrypted = flag_at(fields, "encrypted");
-  report->error = report_text(fields, "error");
+  report->repository = report_text(arguments.repository);
+  report->newest_ms = static_cast<uint64_t>(arguments.newest_ms);
+  report->max_age_ms = static_cast<uint64_t>(arguments.max_age_ms.value_or(0));
+  report->continuous = arguments.continuous;
+  report->encrypted = arguments.encrypted;
+  report->error = report_text(arguments.error.value_or(""));
   if (report->newest_ms <= now_ms + kMaxRestorePointLeadMs) return "";
   return "\"newest_ms\" is " + elapsed_text(report->newest_ms - now_ms) +
          " ahead of this node's clock; it must be in milliseconds since 1970. Check the clocks";
+}
+
+// A one-off backup claims nothing, so an operator's trial does not lock an agent out.
+RepositoryUse reported_repository(const action::ReportBackup& arguments) {
+  if (!check_repository_name(arguments.name).empty()) return {};
+  BackupReport report;
+  const bool is_valid = make_backup_report(arguments, INT64_MAX, &report).empty();
+  return {arguments.name, is_valid && report.is_scheduled()};
 }
 
 boost::json::array describe_backup_reports(const BackupReports& reports, uint64_t now_ms) {

@@ -1,19 +1,17 @@
-// The operations that report on the cluster and change it.
+// The documents that report on the cluster, and the action that starts a verification.
 #ifndef GREY_SERVICE_KV_CLUSTER_OPERATIONS_H_
 #define GREY_SERVICE_KV_CLUSTER_OPERATIONS_H_
 
+#include "admin/dispatcher.h"
+#include "admin/document_table.h"
 #include "backup/replica_checks.h"
-#include "cluster/admin_operations.h"
-#include "cluster/cluster_verbs.h"
 #include "cluster/gatherer.h"
-#include "cluster/transfers.h"
 
 namespace grey::kv {
 
 void add_cluster_documents(Scope* scope, Gatherer* gatherer, ReplicaChecks* checks,
-                           AdminTable* documents);
-void add_cluster_actions(ClusterVerbs* verbs, Transfers* transfers, ReplicaChecks* checks,
-                         AdminTable* actions);
+                           DocumentTable* documents);
+void serve_verification(Scope* scope, ReplicaChecks* checks, ActionDispatcher* actions);
 
 }  // namespace grey::kv
 

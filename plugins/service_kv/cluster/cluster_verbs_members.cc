@@ -1,11 +1,11 @@
 // The verbs by which members come and go.
 #include <algorithm>
+#include <boost/json.hpp>
 #include <cctype>
 #include <charconv>
 
 #include "cluster/cluster_verbs.h"
 #include "cluster/consensus_limits.h"
-#include "cluster/verb_fields.h"
 #include "control/membership.h"
 #include "control/quorum_check.h"
 #include "control/what_if.h"
@@ -70,19 +70,16 @@ std::string why_not_drain(const ControlState& state, const Observations& seen,
 
 }  // namespace
 
-Async<Document> ClusterVerbs::add(const VerbRequest& request) {
-  const json::object fields = fields_of(request.body);
-  const std::string address = text_at(fields, "address");
+Async<HandlerResult> ClusterVerbs::add(const action::AddMember& arguments, const ActionCall& call) {
+  const std::string address = arguments.address;
   if (!is_address(address)) {
     co_return error_document(400, "bad_request",
                              "\"address\" must be the raft address of the new node, as in "
                              "{\"address\": \"node-4.grey.internal:9080\"}",
                              false);
   }
-  if (const std::string replaced = text_at(fields, "replaces"); !replaced.empty()) {
-    co_return co_await replace_member(request, address, replaced);
-  }
-  if (flag_at(fields, "plan")) {
+  if (!arguments.replaces.value_or("").empty()) co_return co_await replace_member(arguments, call);
+  if (arguments.plan) {
     co_return error_document(400, "bad_request",
                              "\"plan\" requires \"replaces\"; nothing was changed", false);
   }
@@ -114,13 +111,15 @@ Async<Document> ClusterVerbs::add(const VerbRequest& request) {
     }
     return begin_job(state, JobKind::add, address, now_ms).id;
   };
-  co_return co_await begin(address, invite, request);
+  co_return begin(address, invite, call);
 }
 
 // The new node may have name and address of the one that it replaces, so whether all is done
 // already shows in who is there.
-Async<Document> ClusterVerbs::replace_member(const VerbRequest& request, const std::string& address,
-                                             const std::string& replaced) {
+Async<HandlerResult> ClusterVerbs::replace_member(const action::AddMember& arguments,
+                                                  const ActionCall& call) {
+  const std::string address = arguments.address;
+  const std::string& replaced = *arguments.replaces;
   const Failure failure = co_await refresh_reports();
   if (failure) co_return *failure;
   const Member* old = state()->member_named(replaced);
@@ -132,7 +131,8 @@ Async<Document> ClusterVerbs::replace_member(const VerbRequest& request, const s
   const bool same_request = !predecessor || predecessor->node_id == replaced;
   const bool is_done = latest && latest->state == JobState::done && same_request && successor &&
                        successor->belongs() && (!old || (old == successor && heard));
-  if (is_done) co_return describe_repeat(request, *latest);
+  if (is_done && arguments.plan) co_return job_document(describe(*latest), true);
+  if (is_done) co_return describe_repeat(*latest);
   const bool runs = latest && latest->state == JobState::running;
   if (!old && !runs) {
     co_return error_document(404, "not_found", "no such member: " + replaced, false);
@@ -146,7 +146,7 @@ Async<Document> ClusterVerbs::replace_member(const VerbRequest& request, const s
   const bool dead = number != 0 && !seen.heard.contains(number);
   std::string why = dead ? why_members_are_fixed(shared_->consensus) : "";
   if (dead && why.empty()) why = why_not_give_up(*state(), seen, number);
-  if (flag_at(fields_of(request.body), "plan")) {
+  if (arguments.plan) {
     co_return plan_of(why, groups_on(*state(), seen, number), dead, number);
   }
   const std::string outage = check_quorums(*state(), seen).refusal();
@@ -166,7 +166,7 @@ Async<Document> ClusterVerbs::replace_member(const VerbRequest& request, const s
     job.replaces = number;
     return job.id;
   };
-  co_return co_await begin(address, invite, request);
+  co_return begin(address, invite, call);
 }
 
 // What is known may be seconds old, and a node may have come or gone since.
@@ -177,19 +177,19 @@ Async<ClusterVerbs::Failure> ClusterVerbs::refresh_reports() {
   co_return nobody_leads("the leader of the control group has just changed");
 }
 
-Async<Document> ClusterVerbs::remove(const VerbRequest& request) {
+Async<HandlerResult> ClusterVerbs::remove(const action::RemoveMember& arguments,
+                                          const ActionCall& call) {
   const Failure failure = co_await refresh_reports();
   if (failure) co_return *failure;
-  const json::object fields = fields_of(request.body);
-  const std::string id = text_at(fields, "member");
-  const bool force = flag_at(fields, "force");
+  const std::string id = arguments.member;
+  const bool force = arguments.force;
   const JobKind kind = force ? JobKind::give_up : JobKind::remove;
   const Member* member = state()->member_named(id);
   if (!member) {
     // It may be gone by an earlier try of the same request, or in the other way.
     for (const JobKind how : {kind, JobKind::remove, JobKind::give_up}) {
       const Job* job = latest_job(*state(), how, id);
-      if (job && !flag_at(fields, "plan")) co_return describe_repeat(request, *job);
+      if (job && !arguments.plan) co_return describe_repeat(*job);
     }
     co_return error_document(404, "not_found", "no such member: " + id, false);
   }
@@ -202,7 +202,7 @@ Async<Document> ClusterVerbs::remove(const VerbRequest& request) {
                 : why_not_drain(*state(), latest->seen, *member);
   }
   const uint64_t replicas = groups_on(*state(), latest->seen, number);
-  if (flag_at(fields, "plan")) co_return plan_of(why, replicas, force, number);
+  if (arguments.plan) co_return plan_of(why, replicas, force, number);
   if (!why.empty() && !is_running(*state(), kind, id)) co_return unsafe(why);
   const auto leave = [=, seen = latest->seen, now_ms = shared_->host->clock()->wall_ms()](
                          ControlState* state, std::string* refusal) {
@@ -219,28 +219,29 @@ Async<Document> ClusterVerbs::remove(const VerbRequest& request) {
     leaving.enter(MemberPhase::draining, now_ms);
     return job.id;
   };
-  co_return co_await begin(id, leave, request);
+  co_return begin(id, leave, call);
 }
 
 // The members refuse a node as soon as it is removed, so it may never receive the entry that ends
 // its job. Being refused proves that the job is done.
-std::optional<Document> ClusterVerbs::describe_own_removal(const VerbRequest& request) const {
-  const json::object fields = fields_of(request.body);
-  if (!state() || flag_at(fields, "plan")) return std::nullopt;
+std::optional<Document> ClusterVerbs::describe_own_removal(const ActionCall& call) const {
+  if (!state() || call.is_dry_run) return std::nullopt;
   const std::string own_id = topology_->node_id(topology_->own_number);
   const auto is_asked_for = [&](const Job& job) {
-    if (request.name == "members/remove") return text_at(fields, "member") == own_id;
-    if (request.name == "members/add") {
-      return text_at(fields, "replaces") == own_id && text_at(fields, "address") == job.subject;
+    if (const auto* removal = std::any_cast<action::RemoveMember>(&call.arguments)) {
+      return removal->member == own_id;
     }
-    return request.name == "jobs/get" && fields.contains("job") && fields.at("job") == job.id;
+    if (const auto* addition = std::any_cast<action::AddMember>(&call.arguments)) {
+      return addition->replaces == own_id && addition->address == job.subject;
+    }
+    return std::cmp_equal(call.arguments_as<action::GetJob>().job, job.id);
   };
   for (auto [id, job] : state()->jobs) {
     if (drained_by(job) != topology_->own_number || !is_asked_for(job)) continue;
     if (job.state == JobState::running) {
       end_job(&job, JobState::done, "", shared_->host->clock()->wall_ms());
     }
-    if (job.state == JobState::done) return describe(job);
+    if (job.state == JobState::done) return json_document(describe(job));
   }
   return std::nullopt;
 }

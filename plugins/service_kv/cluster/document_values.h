@@ -9,8 +9,6 @@
 #include <vector>
 
 #include "cluster/cluster_view.h"
-#include "layout/move_settings.h"
-#include "split/split_plan.h"
 
 namespace grey::kv {
 
@@ -74,20 +72,6 @@ inline boost::json::value progress_name(ReplicaProgress progress) {
       break;
   }
   return nullptr;
-}
-
-inline boost::json::object settings_of(const ControlState& state) {
-  const ClusterWish& cluster = state.cluster;
-  const uint32_t majority = cluster.replication_factor / 2 + 1;
-  boost::json::object out;
-  out["replication_factor"] = cluster.replication_factor;
-  out["write_quorum"] = cluster.write_quorum == 0 ? majority : cluster.write_quorum;
-  out["read_quorum"] = cluster.read_quorum == 0 ? majority : cluster.read_quorum;
-  out[kSnapshotRate.name] = nullptr;
-  if (const uint64_t rate = kSnapshotRate.value_in(state)) out[kSnapshotRate.name] = rate;
-  out[kConcurrentMoves.name] = kConcurrentMoves.value_in(state);
-  out[kSplitSize.name] = kSplitSize.value_in(state);
-  return out;
 }
 
 }  // namespace grey::kv

@@ -301,15 +301,4 @@ void add_shard_origin(const ShardMap& map, uint32_t group, json::object* out) {
   (*out)["parent"] = parent == 0 ? json::value(nullptr) : json::value(shard_of_group(parent));
 }
 
-Document error_document(uint32_t http_status, std::string_view code, std::string_view message,
-                        bool retryable) {
-  json::object error;
-  error["code"] = code;
-  error["message"] = message;
-  error["retryable"] = retryable;
-  json::object out;
-  out["error"] = std::move(error);
-  return {http_status, json::serialize(out)};
-}
-
 }  // namespace grey::kv

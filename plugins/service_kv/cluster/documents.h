@@ -7,25 +7,17 @@
 #include <string>
 #include <string_view>
 
+#include "admin/responses.h"
 #include "cluster/cluster_view.h"
 #include "layout/placement.h"
 
 namespace grey::kv {
-
-struct Document {
-  uint32_t http_status = 200;
-  std::string json;
-};
 
 // By the name that the API gives it; an unknown name answers 404.
 Document make_document(std::string_view name, const ClusterView& view);
 
 // Adds the slots of a live shard and the shard that it was split from.
 void add_shard_origin(const ShardMap& map, uint32_t group, boost::json::object* out);
-
-// {"error": {...}}.
-Document error_document(uint32_t http_status, std::string_view code, std::string_view message,
-                        bool retryable);
 
 }  // namespace grey::kv
 

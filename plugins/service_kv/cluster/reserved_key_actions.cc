@@ -1,9 +1,9 @@
 #include "cluster/reserved_key_actions.h"
 
+#include <boost/json.hpp>
 #include <string>
 #include <utility>
 
-#include "cluster/verb_fields.h"
 #include "grey/common/base64.h"
 #include "grey/common/reserved_keys.h"
 #include "grey/common/text.h"
@@ -29,10 +29,7 @@ std::string shown_stray_key(const std::string& key) {
 }
 
 Document stray_failure(KvCode code, const std::string& message) {
-  if (code == KvCode::no_space) return error_document(507, "no_space", message, true);
-  if (code == KvCode::internal) return error_document(500, "internal", message, false);
-  return error_document(503, "no_quorum", "cannot use the keys under __keyspace__/{: " + message,
-                        true);
+  return error_document(code, "cannot use the keys under __keyspace__/{: " + message);
 }
 
 boost::json::array stray_examples(const StrayKeys& found) {
@@ -55,19 +52,25 @@ Document renamed_document(uint64_t found, const boost::json::array& examples,
   return {200, boost::json::serialize(out)};
 }
 
+Async<Document> rename_found_keys(Router* router, StrayKeys found, uint64_t deadline_ns) {
+  const boost::json::array examples = stray_examples(found);
+  const RenamedKeys renamed = co_await rename_stray_keys(router, std::move(found), deadline_ns);
+  if (renamed.code != KvCode::ok) co_return stray_failure(renamed.code, renamed.message);
+  co_return renamed_document(renamed.count + renamed.conflicts.size(), examples, renamed);
+}
+
 }  // namespace
 
-void count_hidden_keys(Router* router, const VerbRequest& request,
-                       const AdminOperation::Respond& done) {
-  const auto respond = [done](const StrayKeys& found) {
-    if (found.code != KvCode::ok) return done(stray_failure(found.code, found.message));
-    done({200, boost::json::serialize(
-                   boost::json::object{{"hidden_keys", found.revisions.size()},
-                                       {"complete", !found.next && !found.has_skipped}})});
-  };
-  if (!has_keyspace_level(*router)) return respond({});
-  const StrayScan scan{stray_deadline_ns(router, request.deadline_ns), true, true};
-  router->calls()->spawn(find_stray_keys(router, scan), respond);
+Async<Document> count_hidden_keys(Router* router, uint64_t deadline_ns) {
+  if (!router->serving()) co_return not_serving();
+  const StrayScan scan{stray_deadline_ns(router, deadline_ns), true, true};
+  StrayKeys found;
+  if (has_keyspace_level(*router)) found = co_await find_stray_keys(router, scan);
+  if (found.code != KvCode::ok) co_return stray_failure(found.code, found.message);
+  boost::json::object out;
+  out["hidden_keys"] = found.revisions.size();
+  out["complete"] = !found.next && !found.has_skipped;
+  co_return json_document(out);
 }
 
 Async<std::optional<Document>> check_reserved_prefix(Router* router, uint64_t deadline_ns) {
@@ -89,29 +92,24 @@ Async<std::optional<Document>> check_reserved_prefix(Router* router, uint64_t de
       " with greyctl cluster rename-reserved-keys");
 }
 
-Async<Document> rename_reserved_keys(Router* router, const VerbRequest& request) {
-  const boost::json::object fields = fields_of(request.body);
-  const boost::json::value* plan = fields.if_contains("plan");
-  const std::optional<std::string> from = from_base64(text_at(fields, "cursor"));
-  const size_t known = (plan ? 1 : 0) + (fields.contains("cursor") ? 1 : 0);
-  if (!from || (fields.contains("cursor") && !is_keyspace_key(*from)) ||
-      (plan && !plan->is_bool()) || fields.size() != known) {
-    co_return error_document(
-        400, "bad_request",
-        R"(the body may have "plan", true or false, and "cursor", the "next" of a response)",
-        false);
+Async<HandlerResult> rename_reserved_keys(Router* router,
+                                          const action::RenameReservedKeys& arguments,
+                                          uint64_t deadline_ns) {
+  const std::optional<std::string> from = from_base64(arguments.cursor.value_or(""));
+  if (!from || (arguments.cursor && !is_keyspace_key(*from))) {
+    co_return bad_request(R"("cursor" must be the "next" of a response)");
   }
-  const uint64_t deadline_ns = stray_deadline_ns(router, request.deadline_ns);
+  deadline_ns = stray_deadline_ns(router, deadline_ns);
   const StrayScan scan{deadline_ns, has_keyspace_level(*router), false, *from};
-  StrayKeys found = co_await find_stray_keys(router, scan);
+  const StrayKeys found = co_await find_stray_keys(router, scan);
   if (found.code != KvCode::ok) co_return stray_failure(found.code, found.message);
-  const boost::json::array examples = stray_examples(found);
-  if (flag_at(fields, "plan")) {
-    co_return renamed_document(found.revisions.size(), examples, {.next = found.next});
+  if (arguments.plan) {
+    co_return renamed_document(found.revisions.size(), stray_examples(found), {.next = found.next});
   }
-  const RenamedKeys renamed = co_await rename_stray_keys(router, std::move(found), deadline_ns);
-  if (renamed.code != KvCode::ok) co_return stray_failure(renamed.code, renamed.message);
-  co_return renamed_document(renamed.count + renamed.conflicts.size(), examples, renamed);
+  PlannedChange change;
+  change.finish = [=](bool) { return rename_found_keys(router, found, deadline_ns); };
+  change.would_change = !found.revisions.empty();
+  co_return change;
 }
 
 }  // namespace grey::kv

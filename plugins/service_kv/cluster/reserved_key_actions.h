@@ -5,20 +5,22 @@
 
 #include <optional>
 
-#include "cluster/admin_operations.h"
+#include "admin/data_arguments.h"
+#include "admin/planned_change.h"
 #include "request/router.h"
 
 namespace grey::kv {
 
 // Counts those that the feature level hides. It reveals no key.
-void count_hidden_keys(Router* router, const VerbRequest& request,
-                       const AdminOperation::Respond& done);
+Async<Document> count_hidden_keys(Router* router, uint64_t deadline_ns);
 
 // These two need all members to run this release.
 // Gives the reason why the cluster must stay below kKeyspaceLevel, if there is one.
 Async<std::optional<Document>> check_reserved_prefix(Router* router, uint64_t deadline_ns);
 // Renames some, or with "plan" only finds them.
-Async<Document> rename_reserved_keys(Router* router, const VerbRequest& request);
+Async<HandlerResult> rename_reserved_keys(Router* router,
+                                          const action::RenameReservedKeys& arguments,
+                                          uint64_t deadline_ns);
 
 }  // namespace grey::kv
 

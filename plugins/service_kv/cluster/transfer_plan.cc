@@ -10,10 +10,6 @@ namespace {
 
 namespace json = boost::json;
 
-Document bad_request(const std::string& message) {
-  return error_document(400, "bad_request", message, false);
-}
-
 std::string known_nodes(const Topology& topology) {
   std::string text;
   for (const Member* member : topology.members) {
@@ -23,29 +19,24 @@ std::string known_nodes(const Topology& topology) {
 }
 
 // False with `refusal` set when the field is there and names no node.
-bool read_node(const json::object& body, const char* field, const Topology& topology, uint32_t* out,
-               std::optional<Document>* refusal) {
-  const json::value* value = body.if_contains(field);
-  if (!value) return true;
-  if (value->is_string()) {
-    const Member* member = topology.control->member_named(value->get_string());
-    if (member) *out = member->number;
-  }
+bool read_node(const std::optional<std::string>& id, const char* field, const Topology& topology,
+               uint32_t* out, std::optional<Document>* refusal) {
+  if (!id) return true;
+  if (const Member* member = topology.control->member_named(*id)) *out = member->number;
   if (*out != 0) return true;
   *refusal = bad_request("\"" + std::string(field) + "\" must be the id of a node, one of " +
-                         known_nodes(topology) + "; got " + json::serialize(*value));
+                         known_nodes(topology) + "; got " + json::serialize(json::string(*id)));
   return false;
 }
 
-bool read_shard(const json::value& value, const Topology& topology, TransferWish* out) {
-  if (value.is_string()) {
-    out->all = value.get_string() == "all";
-    return out->all || value.get_string() == "control";
+bool read_shard(const NumberOrName& shard, const Topology& topology, TransferWish* out) {
+  if (const auto* name = std::get_if<std::string>(&shard)) {
+    out->all = *name == "all";
+    return out->all || *name == "control";
   }
-  if (!value.is_int64() || value.get_int64() < 0 || value.get_int64() >= topology.groups()) {
-    return false;
-  }
-  out->group = group_of_shard(static_cast<uint32_t>(value.get_int64()));
+  const int64_t number = std::get<int64_t>(shard);
+  if (number < 0 || number >= topology.groups()) return false;
+  out->group = group_of_shard(static_cast<uint32_t>(number));
   return topology.map.is_live(out->group);
 }
 
@@ -199,22 +190,12 @@ class Planner {
 
 }  // namespace
 
-std::optional<Document> read_transfer_wish(ByteView body, const Topology& topology,
-                                           TransferWish* out) {
-  json::error_code error;
-  const std::string_view text{reinterpret_cast<const char*>(body.data), body.size};
-  const json::value parsed = json::parse(text.empty() ? "{}" : text, error);
-  if (error || !parsed.is_object()) return bad_request("the body must be a JSON object");
-  const json::object& fields = parsed.get_object();
-  for (const auto& field : fields) {
-    if (field.key() == "to" || field.key() == "from" || field.key() == "shard") continue;
-    return bad_request("unknown field " + json::serialize(json::string(field.key())) +
-                       "; expected \"to\", \"from\" or \"shard\"");
-  }
+std::optional<Document> read_transfer_wish(const action::Transfer& arguments,
+                                           const Topology& topology, TransferWish* out) {
   std::optional<Document> refusal;
-  if (!read_node(fields, "to", topology, &out->to, &refusal)) return refusal;
-  if (!read_node(fields, "from", topology, &out->from, &refusal)) return refusal;
-  const json::value* shard = fields.if_contains("shard");
+  if (!read_node(arguments.to, "to", topology, &out->to, &refusal)) return refusal;
+  if (!read_node(arguments.from, "from", topology, &out->from, &refusal)) return refusal;
+  const std::optional<NumberOrName>& shard = arguments.shard;
   if (shard && !read_shard(*shard, topology, out)) return no_such_shard(topology.map, out->group);
   if (out->all && out->from == 0) return bad_request("\"shard\": \"all\" needs \"from\"");
   if (out->from != 0 && out->from == out->to)

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/cluster_arguments.h"
 #include "cluster/cluster_view.h"
 #include "cluster/documents.h"
 #include "cluster/transfer_message.h"
@@ -22,10 +23,9 @@ struct TransferWish {
   uint32_t group = kControlGroup;  // otherwise
 };
 
-// Reads the body of POST /v1/cluster/transfer (docs/http-api.md); an empty one is `{}`. Returns the
-// answer when it cannot be read or names what the cluster does not have.
-std::optional<Document> read_transfer_wish(ByteView body, const Topology& topology,
-                                           TransferWish* out);
+// Returns the refusal if the arguments name a node or shard that the cluster does not have.
+std::optional<Document> read_transfer_wish(const action::Transfer& arguments,
+                                           const Topology& topology, TransferWish* out);
 
 struct KnownLeader {
   uint32_t node = 0;

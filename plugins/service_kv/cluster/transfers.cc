@@ -4,7 +4,6 @@
 #include <boost/json.hpp>
 
 #include "cluster/awaited_calls.h"
-#include "cluster/previews.h"
 
 namespace grey::kv {
 namespace {
@@ -108,39 +107,45 @@ void Transfers::set_topology(const std::shared_ptr<const Topology>& topology) {
   if (topology->knows_placement()) topology_ = topology;  // until then requests are refused
 }
 
-void Transfers::request(ByteView body, uint64_t deadline_ns, Done done) {
-  if (!topology_ || scope_.stopping() || shared_->draining.load()) {
-    const char* why = topology_ ? "this node is shutting down" : "this node is still starting";
-    return done(error_document(503, "starting", why, true));
-  }
-  TransferWish wish;
-  if (auto refusal = read_transfer_wish(body, *topology_, &wish)) return done(std::move(*refusal));
-  if (running_ >= kMaxJobs) {
-    return done(error_document(429, "busy", "too many transfers in progress; retry later", true));
-  }
-  ++running_;
-  scope_.spawn(transfer(wish, deadline_ns), [this, done = std::move(done)](Document response) {
-    --running_;
-    done(std::move(response));
-  });
+void Transfers::add_actions(ActionDispatcher* actions) {
+  actions->serve<action::Transfer>(&scope_, std::bind_front(&Transfers::decide, this));
 }
 
-void Transfers::preview(ByteView body, const Done& done) {
-  const Document unavailable =
-      error_document(503, "starting", "this node is not serving as a member", true);
-  if (!topology_ || scope_.stopping()) return done(unavailable);
+Async<HandlerResult> Transfers::decide(const action::Transfer& arguments, const ActionCall& call) {
+  if (!topology_ || scope_.stopping() || shared_->draining.load()) {
+    const char* why = topology_ ? "this node is shutting down" : "this node is still starting";
+    co_return error_document(KvCode::starting, why);
+  }
   TransferWish wish;
-  if (auto refusal = read_transfer_wish(body, *topology_, &wish)) return done(std::move(*refusal));
-  scope_.spawn(gatherer_->gather(), [this, wish, unavailable, done](const Gatherer::View& view) {
-    if (scope_.stopping()) return done(unavailable);
-    const TransferPlan plan = plan_transfer(*view, wish, {});
-    if (plan.done) return done(preview_document(false));
-    if (plan.refusal) return done(*plan.refusal);
-    if (plan.orders.empty() && plan.keeps.empty()) {
-      return done(error_document(503, plan.code, plan.waits_for, true));
-    }
-    done(preview_document(!plan.orders.empty()));
-  });
+  if (auto refusal = read_transfer_wish(arguments, *topology_, &wish)) co_return *refusal;
+  if (call.is_dry_run) co_return co_await preview(wish);
+  PlannedChange change;
+  change.finish = [this, wish, &call](bool) {
+    return transfer_unless_busy(wish, call.deadline_ns());
+  };
+  co_return change;
+}
+
+Async<Document> Transfers::preview(TransferWish wish) {
+  const Gatherer::View view = co_await gatherer_->gather();
+  if (scope_.stopping()) co_return not_serving();
+  const TransferPlan plan = plan_transfer(*view, wish, {});
+  if (plan.done) co_return preview_document(false);
+  if (plan.refusal) co_return *plan.refusal;
+  if (plan.orders.empty() && plan.keeps.empty()) {
+    co_return error_document(503, plan.code, plan.waits_for, true);
+  }
+  co_return preview_document(!plan.orders.empty());
+}
+
+Async<Document> Transfers::transfer_unless_busy(TransferWish wish, uint64_t deadline_ns) {
+  if (running_ >= kMaxJobs) {
+    co_return error_document(KvCode::busy, "too many transfers in progress; retry later");
+  }
+  ++running_;
+  const Document response = co_await transfer(wish, deadline_ns);
+  --running_;
+  co_return response;
 }
 
 Async<Document> Transfers::transfer(TransferWish wish, uint64_t deadline_ns) {

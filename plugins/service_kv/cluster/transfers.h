@@ -3,10 +3,10 @@
 #ifndef GREY_SERVICE_KV_TRANSFERS_H_
 #define GREY_SERVICE_KV_TRANSFERS_H_
 
-#include <functional>
 #include <memory>
 #include <vector>
 
+#include "admin/dispatcher.h"
 #include "cluster/gatherer.h"
 #include "cluster/transfer_plan.h"
 #include "request/router.h"
@@ -18,24 +18,21 @@ namespace grey::kv {
 // Everything on loop 0.
 class Transfers final : public JobComponent {
  public:
-  using Done = std::function<void(Document)>;
-
   // `keep_ns`: how long a new leader keeps what it got by request.
   Transfers(RouterShared* shared, Gatherer* gatherer, uint64_t keep_ns);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
 
-  // `body` as in read_transfer_wish. Calls back once, at `deadline_ns` of the loop's clock at the
-  // latest, but perhaps before it returns.
-  void request(ByteView body, uint64_t deadline_ns, Done done);
-  // Responds whether request() would move a leader now.
-  void preview(ByteView body, const Done& done);
-
+  void add_actions(ActionDispatcher* actions);
   void listen(PeerRpc* rpc) override;
 
  private:
   struct Progress;
 
+  Async<HandlerResult> decide(const action::Transfer& arguments, const ActionCall& call);
+  // Whether transfer() would move a leader now.
+  Async<Document> preview(TransferWish wish);
+  Async<Document> transfer_unless_busy(TransferWish wish, uint64_t deadline_ns);
   Async<Document> transfer(TransferWish wish, uint64_t deadline_ns);
   // Returns when it is time to look at the cluster again.
   Async<> give_orders(Progress* progress, const TransferPlan& plan, uint64_t deadline_ns);

@@ -9,6 +9,10 @@ Async<ChangeOutcome> ControlChange::write(Scope* scope, ControlWriter* writer,
   const auto edit_at_level = [&](ControlState* state) { return attempt(edit, state); };
   while (!scope->stopping() && is_serving()) {
     const KvCode code = co_await writer->change(edit_at_level, deadline_ns);
+    // The writer retries every other failure until the deadline.
+    if (code == KvCode::internal && scope->now_ns() < deadline_ns) {
+      co_return ChangeOutcome::inconsistent;
+    }
     const bool can_retry = is_serving() && scope->now_ns() + kLevelPauseNs < deadline_ns;
     if (code != KvCode::ok || !awaits_level_ || !can_retry) co_return outcome(code);
     co_await scope->sleep(kLevelPauseNs);

@@ -13,6 +13,7 @@ enum class ChangeOutcome {
   not_serving,    // this node is not a running member
   level_pending,  // nothing was proposed
   no_quorum,      // nothing was proposed
+  inconsistent,   // the writer has rejected the edited state
   unknown,
 };
 

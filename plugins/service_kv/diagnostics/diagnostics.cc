@@ -8,7 +8,7 @@
 namespace grey::kv {
 
 void add_diagnostics(const DiagnosticsInputs& inputs, Components* components,
-                     AdminTable* documents) {
+                     DocumentTable* documents) {
   RouterShared* shared = inputs.shared;
   auto* health = components->add<HealthSource>(shared, inputs.membership, inputs.last_backup);
   components->add<FactServer>(shared->host,
@@ -17,10 +17,10 @@ void add_diagnostics(const DiagnosticsInputs& inputs, Components* components,
   const auto surveyed = [&](FactsKind kind) {
     auto* survey = components->add<FactSurvey>(shared->host, shared->rpc, inputs.gatherer, kind);
     const auto run = [survey, readable_keys = inputs.readable_keys](
-                         const VerbRequest& request, const AdminOperation::Respond& respond) {
+                         const VerbRequest& request, const DocumentSource::Respond& respond) {
       survey->request(readable_keys(*request.client), respond);
     };
-    return AdminOperation{KvPermission::cluster_read, AdminKind::report, run};
+    return DocumentSource{KvPermission::cluster_read, run};
   };
   documents->emplace("cluster/stats", surveyed(FactsKind::traffic));
   documents->emplace("cluster/diagnostics", surveyed(FactsKind::health));

@@ -2,8 +2,8 @@
 #ifndef GREY_SERVICE_KV_DIAGNOSTICS_DIAGNOSTICS_H_
 #define GREY_SERVICE_KV_DIAGNOSTICS_DIAGNOSTICS_H_
 
+#include "admin/document_table.h"
 #include "backup/last_backup.h"
-#include "cluster/admin_operations.h"
 #include "cluster/gatherer.h"
 #include "runtime/component.h"
 #include "sampling/request_sampler.h"
@@ -21,7 +21,7 @@ struct DiagnosticsInputs {
 };
 
 void add_diagnostics(const DiagnosticsInputs& inputs, Components* components,
-                     AdminTable* documents);
+                     DocumentTable* documents);
 
 }  // namespace grey::kv
 

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "admin/cluster_settings.h"
 #include "cluster/document_values.h"
 #include "diagnostics/disk_capacity.h"
 #include "diagnostics/fact_documents.h"

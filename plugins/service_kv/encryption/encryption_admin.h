@@ -3,8 +3,8 @@
 #ifndef GREY_SERVICE_KV_ENCRYPTION_ENCRYPTION_ADMIN_H_
 #define GREY_SERVICE_KV_ENCRYPTION_ENCRYPTION_ADMIN_H_
 
-#include "cluster/admin_operations.h"
-#include "cluster/cluster_verbs.h"
+#include "admin/cluster_arguments.h"
+#include "admin/dispatcher.h"
 #include "cluster/gatherer.h"
 #include "encryption/encryption_documents.h"
 #include "encryption/node_encryption.h"
@@ -16,15 +16,18 @@ class EncryptionAdmin final : public JobComponent {
  public:
   EncryptionAdmin(Loop* loop, PeerRpc* rpc, Gatherer* gatherer, NodeEncryption* own);
 
-  // `verbs` receives the other members' requests.
-  void add_actions(AdminTable* actions, ClusterVerbs* verbs);
+  void add_actions(ActionDispatcher* actions);
 
  private:
-  Async<Document> serve_client(VerbRequest request);
+  // On the node that received the request.
+  Async<Document> ask_members(const ActionCall& call);
   // Adds the node's entry to `out`. The arguments outlive the job.
-  Async<> ask(const ClusterView& view, uint32_t node, const VerbRequest& request,
+  Async<> ask(const ClusterView& view, uint32_t node, const ActionCall& call,
               boost::json::object* out);
-  Async<Document> serve_peer(VerbRequest request);
+
+  // On each member. Their dry runs also respond with the member's entry.
+  Async<HandlerResult> rotate(const action::RotateKeys& arguments, const ActionCall& call);
+  Async<HandlerResult> rewrite(const action::RewriteFiles& arguments, const ActionCall& call);
 
   PeerRpc* const rpc_;
   Gatherer* const gatherer_;

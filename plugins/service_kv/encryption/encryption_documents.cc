@@ -5,9 +5,8 @@
 #include <cstdio>
 #include <set>
 
-#include "cluster/previews.h"
+#include "admin/json_fields.h"
 #include "cluster/time_text.h"
-#include "cluster/verb_fields.h"
 #include "grey/common/text.h"
 
 namespace grey::kv {

@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
+#include "admin/json_fields.h"
 #include "backup/encrypted_export.h"
-#include "cluster/verb_fields.h"
 #include "encryption/encryption_documents.h"
 #include "encryption/export_reader.h"
 #include "encryption/node_encryption.h"
@@ -66,8 +66,7 @@ class EncryptionTest : public ::testing::Test {
     write(std::string(kExportDirectory) + "/" + kExportName, bytes);
   }
   Document read_export(DataKeys* keys, int64_t offset = 0, const std::string& name = kExportName) {
-    const boost::json::object arguments{{"file", name}, {"offset", offset}};
-    return read_export_page(host_.files(), keys, boost::json::serialize(arguments));
+    return read_export_page(host_.files(), keys, {name, offset});
   }
   NodeEncryptionState state_of(NodeEncryption* node, bool starts_rewrite) {
     NodeEncryptionState result;

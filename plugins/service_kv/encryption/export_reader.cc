@@ -1,9 +1,9 @@
 #include "encryption/export_reader.h"
 
+#include <boost/json.hpp>
 #include <utility>
 
 #include "backup/encrypted_export.h"
-#include "cluster/verb_fields.h"
 #include "grey/common/base64.h"
 #include "grey/glue/status.h"
 #include "runtime/loops.h"
@@ -21,11 +21,10 @@ bool is_encrypted_export_name(const std::string& name) {
 
 }  // namespace
 
-Document read_export_page(Files* files, DataKeys* keys, const std::string& arguments) {
-  boost::json::object fields = fields_of(arguments);
-  const std::string name = text_at(fields, "file");
-  const int64_t* start = fields.emplace("offset", 0).first->value().if_int64();
-  if (!is_encrypted_export_name(name) || !start || *start < 0) {
+Document read_export_page(Files* files, DataKeys* keys, const action::DecryptExport& arguments) {
+  const std::string& name = arguments.file;
+  const int64_t start = arguments.offset.value_or(0);
+  if (!is_encrypted_export_name(name) || start < 0) {
     return error_document(400, "bad_request",
                           "the file must be a name such as shard-0-1800000000000.encrypted.backup, "
                           "and the offset a non-negative integer",
@@ -43,7 +42,7 @@ Document read_export_page(Files* files, DataKeys* keys, const std::string& argum
   if (status.ok()) status = file->size(&size);
   ExportCipher cipher(keys);
   std::string page;
-  auto offset = static_cast<uint64_t>(*start);
+  auto offset = static_cast<uint64_t>(start);
   while (status.ok() && offset < size && page.size() < kDecryptedPageBytes) {
     status = cipher.read_frame(file.get(), &offset, &page);
   }
@@ -55,14 +54,12 @@ Document read_export_page(Files* files, DataKeys* keys, const std::string& argum
   return {200, boost::json::serialize(out)};
 }
 
-void ExportReader::add_actions(AdminTable* actions) {
-  const auto run = [this](const VerbRequest& request, const AdminOperation::Respond& respond) {
-    scope_.spawn(read(request.body), respond);
-  };
-  actions->insert({"encryption/decrypt", {KvPermission::admin, AdminKind::change, run}});
+void ExportReader::add_actions(ActionDispatcher* actions) {
+  actions->serve<action::DecryptExport>(
+      &scope_, [this](const auto& arguments, const auto&) { return read(arguments); });
 }
 
-Async<Document> ExportReader::read(std::string arguments) {
+Async<Document> ExportReader::read(const action::DecryptExport& arguments) {
   Document response = error_document(429, "busy", "this node is decrypting another file", true);
   if (std::exchange(is_reading_, true)) co_return response;
   const Ref<DataKeys> keys = query_interface<DataKeys>(host_);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/cluster_settings.h"
 #include "cluster/document_values.h"
 #include "cluster/job_view.h"
 #include "layout/placement.h"

@@ -46,8 +46,8 @@ EventRecorder::EventRecorder(RouterShared* shared)
   host_->peers()->add_observer(host_->loop(0), this);
 }
 
-void EventRecorder::add_documents(AdminTable* documents) {
-  const auto list = [this](const VerbRequest&, const AdminOperation::Respond& respond) {
+void EventRecorder::add_documents(DocumentTable* documents) {
+  const auto list = [this](const VerbRequest&, const DocumentSource::Respond& respond) {
     boost::json::object out;
     out["events"] = log_.json();
     out["node"] = node_id_;
@@ -56,7 +56,7 @@ void EventRecorder::add_documents(AdminTable* documents) {
     out["as_of_ms"] = now_ms();
     respond({200, boost::json::serialize(out)});
   };
-  documents->insert({"cluster/events", {KvPermission::cluster_read, AdminKind::report, list}});
+  documents->insert({"cluster/events", {KvPermission::cluster_read, list}});
 }
 
 void EventRecorder::set_topology(const std::shared_ptr<const Topology>& topology) {

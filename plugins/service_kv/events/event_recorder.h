@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "cluster/admin_operations.h"
+#include "admin/document_table.h"
 #include "events/event_log.h"
 #include "events/node_events.h"
 #include "events/replica_events.h"
@@ -20,7 +20,7 @@ class EventRecorder final : public JobComponent, private PeerObserver {
  public:
   explicit EventRecorder(RouterShared* shared);
 
-  void add_documents(AdminTable* documents);
+  void add_documents(DocumentTable* documents);
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   void set_expelled(const std::string& /*why*/) override { scope_.stop(); }
   void stop(Stopped stopped) override;

@@ -3,8 +3,8 @@
 #ifndef GREY_SERVICE_KV_QUOTA_ADMIN_H_
 #define GREY_SERVICE_KV_QUOTA_ADMIN_H_
 
-#include "cluster/admin_operations.h"
-#include "control/control.h"
+#include "admin/data_arguments.h"
+#include "admin/dispatcher.h"
 #include "quota/quota_monitor.h"
 
 namespace grey::kv {
@@ -12,15 +12,15 @@ namespace grey::kv {
 // On loop 0.
 class QuotaAdmin final : public JobComponent {
  public:
-  QuotaAdmin(Loop* loop, Control* control, QuotaMonitor* monitor);
-
-  void add_actions(AdminTable* actions);
+  QuotaAdmin(Loop* loop, ActionDispatcher* actions, QuotaMonitor* monitor);
 
  private:
-  Async<Document> change_quota(VerbRequest request, bool deletes);
+  HandlerResult set(const action::SetQuota& arguments, const ActionCall& call);
+  HandlerResult erase(const action::DeleteQuota& arguments, const ActionCall& call);
+  Async<Document> adopt_and_respond(boost::json::object response, uint64_t deadline_ns);
   bool is_serving() const { return !scope_.stopping() && monitor_->topology(); }
 
-  Control* const control_;
+  ActionDispatcher* const actions_;
   QuotaMonitor* const monitor_;
 };
 

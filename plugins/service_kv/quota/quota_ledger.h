@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "layout/quota_limits.h"
 #include "layout/shard_map.h"
-#include "quota/quota_limits.h"
 #include "quota/usage_report.h"
 
 namespace grey::kv {

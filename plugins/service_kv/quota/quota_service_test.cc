@@ -1,6 +1,6 @@
 // Storage quotas as the SDK interfaces of whole nodes show them.
 #include "grey/kv_superseded.h"
-#include "quota/quota_limits.h"
+#include "layout/quota_limits.h"
 #include "testing/txn_client.h"
 
 namespace grey::kv {

@@ -1,7 +1,7 @@
 #include "quota/usage_report.h"
 
 #include "layout/message_head.h"
-#include "quota/quota_limits.h"
+#include "layout/quota_limits.h"
 
 namespace grey::kv {
 

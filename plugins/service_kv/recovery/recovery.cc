@@ -1,12 +1,10 @@
 #include "recovery/recovery.h"
 
 #include <algorithm>
+#include <boost/json.hpp>
 #include <utility>
 
-#include "cluster/previews.h"
-#include "cluster/verb_fields.h"
 #include "layout/recovery_reports.h"
-#include "recovery/apply_step.h"
 #include "recovery/control_edits.h"
 
 namespace grey::kv {
@@ -18,23 +16,8 @@ constexpr uint64_t kSurveyPauseNs = 100'000'000;
 constexpr uint64_t kRecoveryEditNs = 2'000'000'000;
 constexpr size_t kShownRecoveryBlockers = 5;
 
-Document bad_recovery_request(std::string_view message) {
-  return error_document(400, "bad_request", message, false);
-}
-
 Document recovery_interrupted(const std::string& why) {
   return error_document(504, "unknown_outcome", why + "; it is safe to repeat the command", false);
-}
-
-// Empty unless the value is an array of strings.
-std::vector<std::string> node_ids_in(const json::value& value) {
-  std::vector<std::string> ids;
-  if (!value.is_array()) return ids;
-  for (const json::value& id : value.get_array()) {
-    if (!id.is_string()) return {};
-    ids.emplace_back(id.get_string());
-  }
-  return ids;
 }
 
 Document apply_progress(const RecoveryPlan& plan, const ApplyStep& step) {
@@ -58,17 +41,11 @@ Recovery::Recovery(RouterShared* shared, Control* control, const UnknownMembers*
       unknown_(unknown),
       surveyor_(&scope_, shared, control) {}
 
-void Recovery::add_actions(AdminTable* actions) {
-  const auto run = [this](const VerbRequest& verb, const AdminOperation::Respond& done) {
-    scope_.spawn(serve(verb), done);
-  };
-  actions->insert({
-      {"recover/plan", {KvPermission::cluster_write, AdminKind::recovery, run}},
-      {"recover/apply", {KvPermission::cluster_write, AdminKind::recovery, run}},
-      {"recover/acknowledge", {KvPermission::cluster_write, AdminKind::recovery, run}},
-  });
-  add_preview(actions, "recover/apply");
-  add_preview(actions, "recover/acknowledge");
+void Recovery::add_actions(ActionDispatcher* actions) {
+  actions->serve<action::PlanRecovery>(&scope_, std::bind_front(&Recovery::serve_plan, this));
+  actions->serve<action::ApplyRecovery>(&scope_, std::bind_front(&Recovery::serve_apply, this));
+  actions->serve<action::AcknowledgeRecovery>(&scope_,
+                                              std::bind_front(&Recovery::acknowledge, this));
 }
 
 void Recovery::set_topology(const std::shared_ptr<const Topology>& topology) {
@@ -76,27 +53,24 @@ void Recovery::set_topology(const std::shared_ptr<const Topology>& topology) {
   surveyor_.set_topology(topology_);
 }
 
-Async<Document> Recovery::serve(VerbRequest request) {
+std::optional<Document> Recovery::refusal() const {
   if (!topology_ || shared_->draining) {
-    co_return error_document(503, "starting",
-                             "this node is not serving as a member; use a surviving node", true);
+    return error_document(KvCode::starting,
+                          "this node is not serving as a member; use a surviving node");
   }
   // Checked before any survey, because older builds do not know its messages.
   const char* own_id = topology_->node_id(topology_->own_number);
   if (const Objection level = check_recovery_level(own_id, surveyor_.level())) {
-    co_return unsafe(level.message);
+    return unsafe(level.message);
   }
-  if (request.name == "recover/plan") co_return co_await serve_plan(request);
-  if (action_name(request.name) == "recover/apply") co_return co_await serve_apply(request);
-  if (is_preview(request)) {
-    co_return preview_document(!unacknowledged_recoveries(*topology_->control).empty());
-  }
-  co_return co_await acknowledge(request.deadline_ns);
+  return std::nullopt;
 }
 
-Async<Document> Recovery::serve_plan(const VerbRequest& request) {
-  const std::vector<std::string> lost = node_ids_in(fields_of(request.body)["lost"]);
-  if (lost.empty()) co_return bad_recovery_request("\"lost\" must be a list of node ids");
+Async<Document> Recovery::serve_plan(const action::PlanRecovery& arguments,
+                                     const ActionCall& call) {
+  if (const auto refused = refusal()) co_return *refused;
+  const std::vector<std::string>& lost = arguments.lost;
+  if (lost.empty()) co_return bad_request("\"lost\" must be a list of node ids");
   const auto evaluate = [&](const Survey& survey) -> Response {
     const std::string doubt = unknown_->doubt(shared_->routers[0].get());
     if (!doubt.empty()) return {unsafe(doubt)};
@@ -105,36 +79,50 @@ Async<Document> Recovery::serve_plan(const VerbRequest& request) {
     if (objection) return {unsafe(objection.message), !objection.transient};
     return {{200, json::serialize(plan_to_json(plan))}, true};
   };
-  co_return co_await evaluate_surveys(evaluate, request.deadline_ns);
+  co_return co_await evaluate_surveys(evaluate, call.deadline_ns());
 }
 
-Async<Document> Recovery::serve_apply(const VerbRequest& request) {
-  json::object fields = fields_of(request.body);
-  std::optional<RecoveryPlan> plan = plan_from_json(fields["plan"]);
+Async<HandlerResult> Recovery::serve_apply(const action::ApplyRecovery& arguments,
+                                           const ActionCall& call) {
+  if (const auto refused = refusal()) co_return *refused;
+  const std::optional<RecoveryPlan> plan = plan_from_json(arguments.plan);
   if (!plan) {
-    co_return bad_recovery_request(
+    co_return bad_request(
         "the plan is malformed or was edited; make a new one with greyctl recover plan");
   }
-  if (text_at(fields, "confirm") != plan_digest(*plan)) {
+  if (arguments.confirm != plan_digest(*plan)) {
     co_return unsafe(
         "--confirm does not match the plan; pass the digest that greyctl recover "
         "plan printed for it");
   }
-  const bool accept_empty = flag_at(fields, "accept_empty");
-  const bool previews = is_preview(request);
-  const auto evaluate = [&](const Survey& survey) {
-    return apply(survey, *plan, accept_empty, previews);
+  if (call.is_dry_run) {
+    const Evaluate preview =
+        with_next_step(*plan, arguments.accept_empty, [](const ApplyStep& step) {
+          return Response{preview_document(!step.blockers.empty()), true};
+        });
+    co_return co_await evaluate_surveys(preview, call.deadline_ns());
+  }
+  PlannedChange change;
+  change.finish = [this, plan, &arguments, &call](bool) {
+    const auto take = std::bind_front(&Recovery::apply, this, *plan);
+    return evaluate_surveys(with_next_step(*plan, arguments.accept_empty, take),
+                            call.deadline_ns());
   };
-  co_return co_await evaluate_surveys(evaluate, request.deadline_ns);
+  co_return change;
 }
 
-Recovery::Response Recovery::apply(const Survey& survey, const RecoveryPlan& plan,
-                                   bool accept_empty, bool previews) {
-  const std::string doubt = unknown_->doubt(shared_->routers[0].get());
-  if (!doubt.empty()) return {unsafe(doubt)};
-  ApplyStep step = next_apply_step(*topology_, survey, plan, accept_empty);
-  if (step.objection) return {unsafe(step.objection.message), !step.objection.transient};
-  if (previews) return {preview_document(!step.blockers.empty()), true};
+Recovery::Evaluate Recovery::with_next_step(const RecoveryPlan& plan, bool accept_empty,
+                                            const std::function<Response(ApplyStep)>& take) const {
+  return [this, plan, accept_empty, take](const Survey& survey) -> Response {
+    const std::string doubt = unknown_->doubt(shared_->routers[0].get());
+    if (!doubt.empty()) return {unsafe(doubt)};
+    ApplyStep step = next_apply_step(*topology_, survey, plan, accept_empty);
+    if (step.objection) return {unsafe(step.objection.message), !step.objection.transient};
+    return take(std::move(step));
+  };
+}
+
+Recovery::Response Recovery::apply(const RecoveryPlan& plan, ApplyStep step) {
   orders_.merge(step.orders);
   if (step.edit && !std::exchange(editing_, true)) {
     scope_.spawn(control_->writer()->change(step.edit, scope_.now_ns() + kRecoveryEditNs),
@@ -143,23 +131,20 @@ Recovery::Response Recovery::apply(const Survey& survey, const RecoveryPlan& pla
   return {apply_progress(plan, step), step.blockers.empty()};
 }
 
-Async<Document> Recovery::acknowledge(uint64_t deadline_ns) {
-  bool found = false;
-  const auto edit = [&found](ControlState* state) {
-    const bool changed = acknowledge_recoveries(state);
-    found = found || changed;
-    return changed;
-  };
-  const KvCode code = co_await control_->writer()->change(edit, deadline_ns);
-  if (code != KvCode::ok || scope_.stopping()) {
-    co_return recovery_interrupted("the control group did not confirm the change in time");
-  }
+HandlerResult Recovery::acknowledge(const action::AcknowledgeRecovery& /*arguments*/,
+                                    const ActionCall& call) {
+  if (const auto refused = refusal()) return *refused;
+  PlannedChange change;
+  change.edit = [](ControlState* state, bool) { return acknowledge_recoveries(state); };
   // Waits for this node's copy of the control state, so that its next status lacks the report.
-  const auto evaluate = [this, found](const Survey&) -> Response {
-    return {{200, json::serialize(json::object{{"acknowledged", found}})},
-            unacknowledged_recoveries(*topology_->control).empty()};
+  change.finish = [this, &call](bool found) {
+    const auto evaluate = [this, found](const Survey&) -> Response {
+      return {{200, json::serialize(json::object{{"acknowledged", found}})},
+              unacknowledged_recoveries(*topology_->control).empty()};
+    };
+    return evaluate_surveys(evaluate, call.deadline_ns());
   };
-  co_return co_await evaluate_surveys(evaluate, deadline_ns);
+  return change;
 }
 
 // Evaluates each survey that starts from now on, until the response is final.

@@ -7,10 +7,11 @@
 #include <memory>
 #include <string_view>
 
-#include "cluster/admin_operations.h"
-#include "cluster/relay.h"
+#include "admin/cluster_arguments.h"
+#include "admin/dispatcher.h"
 #include "cluster/unknown_members.h"
 #include "control/control.h"
+#include "recovery/apply_step.h"
 #include "recovery/plan.h"
 #include "recovery/surveyor.h"
 #include "runtime/component.h"
@@ -23,7 +24,7 @@ class Recovery final : public JobComponent {
   Recovery(RouterShared* shared, Control* control, const UnknownMembers* unknown);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
-  void add_actions(AdminTable* actions);
+  void add_actions(ActionDispatcher* actions);
 
  private:
   struct Response {
@@ -32,12 +33,16 @@ class Recovery final : public JobComponent {
   };
   using Evaluate = std::function<Response(const Survey&)>;
 
+  // Why this node cannot run a recovery, if there is a reason.
+  std::optional<Document> refusal() const;
+  Async<Document> serve_plan(const action::PlanRecovery& arguments, const ActionCall& call);
+  Async<HandlerResult> serve_apply(const action::ApplyRecovery& arguments, const ActionCall& call);
+  HandlerResult acknowledge(const action::AcknowledgeRecovery& arguments, const ActionCall& call);
+  // Passes the plan's next step to `take`, unless the survey shows an objection.
+  Evaluate with_next_step(const RecoveryPlan& plan, bool accept_empty,
+                          const std::function<Response(ApplyStep)>& take) const;
+  Response apply(const RecoveryPlan& plan, ApplyStep step);
   // Returns at about the deadline at the latest.
-  Async<Document> serve(VerbRequest request);
-  Async<Document> serve_plan(const VerbRequest& request);
-  Async<Document> serve_apply(const VerbRequest& request);
-  Async<Document> acknowledge(uint64_t deadline_ns);
-  Response apply(const Survey& survey, const RecoveryPlan& plan, bool accept_empty, bool previews);
   Async<Document> evaluate_surveys(Evaluate evaluate, uint64_t deadline_ns);
   Async<> keep_surveying();
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "quota/quota_limits.h"
+#include "layout/quota_limits.h"
 #include "shard/versioned/keyspace_keys.h"
 
 namespace grey::kv {

@@ -1,6 +1,6 @@
 #include "versioned/history_limit.h"
 
-#include "quota/quota_limits.h"
+#include "layout/quota_limits.h"
 #include "testing/keyspace_fixture.h"
 
 namespace grey::kv {

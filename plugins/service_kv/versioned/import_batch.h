@@ -2,12 +2,12 @@
 #ifndef GREY_SERVICE_KV_VERSIONED_IMPORT_BATCH_H_
 #define GREY_SERVICE_KV_VERSIONED_IMPORT_BATCH_H_
 
-#include <boost/json/object.hpp>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "admin/data_arguments.h"
 #include "request/router.h"
 
 namespace grey::kv {
@@ -16,20 +16,21 @@ namespace grey::kv {
 inline constexpr int64_t kMaxImportedRevision = int64_t{1} << 60;
 inline constexpr char kBadImportFence[] = R"("compacted_revision" must be a revision)";
 
-// A number, or a decimal string as etcd writes them. 0 if the field is missing.
-std::optional<int64_t> integer_at(const boost::json::object& fields, const char* name);
+inline int64_t number_or_zero(std::optional<LongInteger> number) {
+  return number ? number->value : 0;
+}
 
-// The `lease` of an import verb, from the field "compacted_revision". 0 if that is missing.
-std::optional<int64_t> import_fence_at(const boost::json::object& fields);
+// The `lease` of an import verb; 0 without a revision, and nothing for an invalid one.
+std::optional<int64_t> import_fence_of(std::optional<LongInteger> compacted_revision);
 
-// Why an import with the sizes in the fields would fail, or "".
+// Why an import with these sizes would fail, or "".
 std::string import_size_problem(const RouterShared& shared, const Router& router,
                                 std::string_view root, uint64_t max_batch_bytes,
-                                const boost::json::object& fields);
+                                const action::ImportStep& sizes);
 
-// Returns what is wrong with the fields, or "".
+// Returns what is wrong with the batch, or "".
 std::string encode_import_batch(const RouterShared& shared, const Router& router,
-                                std::string_view root, const boost::json::object& fields,
+                                std::string_view root, const action::ImportItems& batch,
                                 Buffer* out);
 
 }  // namespace grey::kv

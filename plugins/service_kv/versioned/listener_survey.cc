@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/json_fields.h"
 #include "cluster/document_values.h"
-#include "cluster/verb_fields.h"
 #include "versioned/keyspace_ports.h"
 
 namespace grey::kv {

@@ -4,11 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "cluster/change_failure.h"
+#include "admin/json_fields.h"
 #include "cluster/document_values.h"
-#include "cluster/previews.h"
-#include "cluster/verb_fields.h"
-#include "grey/common/keyspace_names.h"
 
 namespace grey::kv {
 namespace {
@@ -26,7 +23,7 @@ std::string port_taken(uint16_t port, const std::string& use) {
 std::optional<Document> port_refusal(const ControlState& state, const std::string& keyspace,
                                      uint16_t port) {
   if (state.cluster.level < kKeyspacePortLevel) {
-    return level_unavailable(state, kKeyspacePortLevel, "the ports of keyspaces");
+    return level_unavailable(state, kKeyspacePortLevel, "the ports of keyspaces require");
   }
   const KeyspacePorts ports = keyspace_ports_of(state);
   for (const auto& [other, taken] : ports) {
@@ -41,39 +38,7 @@ std::optional<Document> port_refusal(const ControlState& state, const std::strin
                         false);
 }
 
-Document preview_keyspace_change(const VerbRequest& request, const Document& listing,
-                                 uint16_t current_port) {
-  boost::json::object fields = fields_of(request.body);
-  const std::string name = text_at(fields, "name");
-  if (!is_keyspace_name(name)) return error_document(400, "bad_request", kKeyspaceNameRule, false);
-  const boost::json::object listed = fields_of(listing.json);
-  std::string state;
-  for (const boost::json::value& each : listed.at("keyspaces").as_array()) {
-    if (text_at(each.as_object(), "name") == name) state = text_at(each.as_object(), "state");
-  }
-  if (action_name(request.name) == "keyspaces/delete") {
-    if (!state.empty() || current_port != 0) return preview_document(true);
-    return error_document(404, "not_found", "no such keyspace: " + name, false);
-  }
-  if (state == "deleting") return unsafe("the keyspace " + name + " is being deleted");
-  const boost::json::value& port = fields["port"];
-  return preview_document(state.empty() || (!port.is_null() && port != current_port));
-}
-
 }  // namespace
-
-struct PortAdmin::Action {
-  Async<Document> run_base() const {
-    Awaited<Document> response;
-    base(request, response.callback());
-    co_return co_await response;
-  }
-
-  decltype(AdminOperation::run) base;  // the action that this one extends
-  VerbRequest request;
-  std::string keyspace;
-  uint16_t port = 0;  // that the keyspace is to have; 0: none
-};
 
 struct PortAdmin::Survey {
   explicit Survey(ClusterView gathered) : view(std::move(gathered)), listeners(view) {}
@@ -82,22 +47,26 @@ struct PortAdmin::Survey {
   const ListenerSurvey listeners;
 };
 
-PortAdmin::PortAdmin(Loop* loop, Control* control, Gatherer* gatherer, PortBoard* board)
-    : JobComponent(loop), control_(control), gatherer_(gatherer), board_(board) {}
+PortAdmin::PortAdmin(Router* router, const HistoryLimit* history, Control* control,
+                     Gatherer* gatherer, PortBoard* board)
+    : JobComponent(router->own_loop()),
+      router_(router),
+      history_(history),
+      control_(control),
+      gatherer_(gatherer),
+      board_(board) {}
 
-void PortAdmin::extend_actions(AdminTable* actions) {
-  const auto extended = [this, actions](const char* name, auto job) {
-    return [this, job, base = actions->at(name).run](const VerbRequest& request,
-                                                     const AdminOperation::Respond& respond) {
-      Action action{base, request, text_at(fields_of(request.body), "name")};
-      scope_.spawn((this->*job)(std::move(action)), respond);
-    };
-  };
-  add_preview(actions, "keyspaces/delete", extended("keyspaces/list", &PortAdmin::preview));
-  add_preview(actions, "keyspaces/create", extended("keyspaces/list", &PortAdmin::preview));
-  actions->at("keyspaces/list").run = extended("keyspaces/list", &PortAdmin::list);
-  actions->at("keyspaces/create").run = extended("keyspaces/create", &PortAdmin::create);
-  actions->at("keyspaces/delete").run = extended("keyspaces/delete", &PortAdmin::erase);
+void PortAdmin::add_actions(ActionDispatcher* actions) {
+  actions->serve<action::ListKeyspaces>(&scope_, std::bind_front(&PortAdmin::list, this));
+  actions->serve<action::CreateKeyspace>(&scope_,
+                                         std::bind_front(&PortAdmin::decide_creation, this));
+  actions->serve<action::DeleteKeyspace>(&scope_,
+                                         std::bind_front(&PortAdmin::decide_deletion, this));
+}
+
+uint16_t PortAdmin::port_of(const std::string& keyspace) const {
+  const auto port = ports_.find(keyspace);
+  return port == ports_.end() ? 0 : port->second;
 }
 
 void PortAdmin::set_topology(const std::shared_ptr<const Topology>& topology) {
@@ -117,92 +86,125 @@ Async<std::unique_ptr<PortAdmin::Survey>> PortAdmin::survey_members() {
 
 void PortAdmin::describe(const Survey* survey, boost::json::object* keyspace) const {
   const std::string name = text_at(*keyspace, "name");
-  const auto port = ports_.find(name);
-  (*keyspace)["port"] = known(port == ports_.end() ? 0 : port->second);
+  (*keyspace)["port"] = known(port_of(name));
   if (survey) (*keyspace)["listeners"] = survey->listeners.listeners_of(name);
 }
 
-Async<Document> PortAdmin::list(Action action) {
-  Document listing = co_await action.run_base();
-  if (listing.http_status != 200) co_return listing;
+Async<Document> PortAdmin::list(const action::ListKeyspaces& /*arguments*/,
+                                const ActionCall& call) {
+  std::map<std::string, boost::json::object> keyspaces;
+  const auto error =
+      co_await list_keyspaces_of_cluster(router_, history_, call.deadline_ns(), &keyspaces);
+  if (error) co_return *error;
   const auto survey = co_await survey_members();
-  boost::json::object result = fields_of(listing.json);
-  for (boost::json::value& each : result.at("keyspaces").as_array()) {
-    describe(survey.get(), &each.as_object());
+  boost::json::object result;
+  boost::json::array& listed = result["keyspaces"].emplace_array();
+  for (auto& [name, keyspace] : keyspaces) {
+    describe(survey.get(), &keyspace);
+    listed.push_back(std::move(keyspace));
   }
-  co_return Document{200, boost::json::serialize(result)};
+  co_return json_document(result);
 }
 
-// Its base action lists the keyspaces.
-Async<Document> PortAdmin::preview(Action action) {
-  if (action_name(action.request.name) == "keyspaces/create") {
-    const std::optional<Document> refusal = co_await check_port(&action);
+Async<std::optional<Document>> PortAdmin::read_state(const KeyspaceAction& keyspace,
+                                                     std::string* state) {
+  std::map<std::string, boost::json::object> keyspaces;
+  const auto error =
+      co_await list_keyspaces_of_cluster(router_, history_, keyspace.deadline_ns, &keyspaces);
+  *state = text_at(keyspaces[keyspace.name], "state");
+  co_return error;
+}
+
+Async<HandlerResult> PortAdmin::decide_creation(const action::CreateKeyspace& arguments,
+                                                const ActionCall& call) {
+  const KeyspaceAction keyspace{router_, history_, call.deadline_ns(), arguments.name};
+  if (const auto refusal = keyspace.refusal()) co_return *refusal;
+  const auto port = static_cast<uint16_t>(arguments.port.value_or(0));
+  if (arguments.port) {
+    if (*arguments.port < 1 || *arguments.port > UINT16_MAX) {
+      co_return bad_request(R"("port" must be an integer from 1 to 65535)");
+    }
+    // First, because a refused port must not leave a new keyspace behind.
+    const auto refusal = co_await check_port(keyspace, port);
     if (refusal) co_return *refusal;
   }
-  Document listing = co_await action.run_base();
-  if (listing.http_status != 200) co_return listing;
-  const auto port = ports_.find(action.keyspace);
-  co_return preview_keyspace_change(action.request, listing,
-                                    port == ports_.end() ? 0 : port->second);
+  PlannedChange change;
+  change.finish = [this, keyspace, port](bool) { return create(keyspace, port); };
+  if (call.is_dry_run) {  // otherwise the shard makes these checks
+    std::string state;
+    const auto error = co_await read_state(keyspace, &state);
+    if (error) co_return *error;
+    if (state == "deleting")
+      co_return unsafe("the keyspace " + keyspace.name + " is being deleted");
+    change.would_change = state.empty() || (port != 0 && port != port_of(keyspace.name));
+  }
+  co_return change;
 }
 
-Async<Document> PortAdmin::create(Action action) {
-  // First, because a refused port must not leave a new keyspace behind.
-  const std::optional<Document> refusal = co_await check_port(&action);
-  if (refusal) co_return *refusal;
-  Document creation = co_await action.run_base();
-  if (creation.http_status != 200) co_return creation;
-  boost::json::object result = fields_of(creation.json);
-  if (action.port != 0) co_return co_await assign_port(action, std::move(result));
+Async<HandlerResult> PortAdmin::decide_deletion(const action::DeleteKeyspace& arguments,
+                                                const ActionCall& call) {
+  const KeyspaceAction keyspace{router_, history_, call.deadline_ns(), arguments.name};
+  if (const auto refusal = keyspace.refusal()) co_return *refusal;
+  if (call.is_dry_run) {  // otherwise the shard makes this check
+    std::string state;
+    const auto error = co_await read_state(keyspace, &state);
+    if (error) co_return *error;
+    if (state.empty() && port_of(keyspace.name) == 0) {
+      co_return error_document(KvCode::not_found, "no such keyspace: " + keyspace.name);
+    }
+  }
+  PlannedChange change;
+  change.finish = [this, keyspace](bool) { return erase(keyspace); };
+  co_return change;
+}
+
+Async<Document> PortAdmin::create(const KeyspaceAction& keyspace, uint16_t port) {
+  boost::json::object result;
+  const auto error = co_await create_named_keyspace(keyspace, &result);
+  if (error) co_return *error;
+  if (port != 0) co_return co_await assign_port(keyspace, port, std::move(result));
   const auto survey = co_await survey_members();
   describe(survey.get(), &result);
   result["changed"] = flag_at(result, "created");
-  co_return Document{200, boost::json::serialize(result)};
+  co_return json_document(result);
 }
 
-// Sets the action's port, if the request has one. Returns why it is refused.
-Async<std::optional<Document>> PortAdmin::check_port(Action* action) {
-  const boost::json::object fields = fields_of(action->request.body);
-  const boost::json::value* port = fields.if_contains("port");
-  if (!port || port->is_null() || !is_keyspace_name(action->keyspace)) co_return std::nullopt;
-  if (!port->is_int64() || port->get_int64() < 1 || port->get_int64() > UINT16_MAX) {
-    co_return error_document(400, "bad_request", R"("port" must be an integer from 1 to 65535)",
-                             false);
-  }
-  action->port = static_cast<uint16_t>(port->get_int64());
-  if (!is_serving()) co_return change_failure(ChangeOutcome::not_serving);
+Async<std::optional<Document>> PortAdmin::check_port(const KeyspaceAction& keyspace,
+                                                     uint16_t port) {
+  if (!is_serving()) co_return not_serving();
 
   std::optional<Document> refusal;
   const auto check = [&](ControlState* state) {
-    refusal = port_refusal(*state, action->keyspace, action->port);
+    refusal = port_refusal(*state, keyspace.name, port);
     return false;
   };
-  const KvCode code = co_await control_->writer()->change(check, action->request.deadline_ns);
+  const KvCode code = co_await control_->writer()->change(check, keyspace.deadline_ns);
   if (code != KvCode::ok) co_return change_failure(ChangeOutcome::no_quorum);
   if (refusal) co_return refusal;
 
   const auto survey = co_await survey_members();
-  if (!survey) co_return change_failure(ChangeOutcome::not_serving);
-  const std::string use = survey->listeners.other_use_of(action->port, action->keyspace);
-  if (!use.empty()) co_return unsafe(port_taken(action->port, use));
+  if (!survey) co_return not_serving();
+  const std::string use = survey->listeners.other_use_of(port, keyspace.name);
+  if (!use.empty()) co_return unsafe(port_taken(port, use));
   co_return std::nullopt;
 }
 
-Async<Document> PortAdmin::assign_port(const Action& action, boost::json::object result) {
+Async<Document> PortAdmin::assign_port(const KeyspaceAction& keyspace, uint16_t port,
+                                       boost::json::object result) {
   std::optional<Document> refusal;  // by the latest control state
   bool has_proposed = false;        // in any attempt
   const auto edit = [&](ControlState* state) {
-    refusal = port_refusal(*state, action.keyspace, action.port);
+    refusal = port_refusal(*state, keyspace.name, port);
     if (refusal) return false;
-    std::string& record = state->others[port_record_key(action.keyspace)];
-    if (port_in(record) == action.port) return false;
+    std::string& record = state->others[port_record_key(keyspace.name)];
+    if (port_in(record) == port) return false;
     if (!record.empty()) result["previous_port"] = port_in(record);
-    record = std::to_string(action.port);
+    record = std::to_string(port);
     has_proposed = true;
     return true;
   };
   KvCode code = KvCode::starting;
-  if (is_serving()) code = co_await control_->writer()->change(edit, action.request.deadline_ns);
+  if (is_serving()) code = co_await control_->writer()->change(edit, keyspace.deadline_ns);
   if (code != KvCode::ok) {
     co_return change_failure(ChangeOutcome::unknown,
                              "the keyspace exists, but the control group did not "
@@ -210,23 +212,24 @@ Async<Document> PortAdmin::assign_port(const Action& action, boost::json::object
   }
   if (refusal) co_return *refusal;
   result["changed"] = has_proposed || flag_at(result, "created");
-  result["port"] = action.port;
-  co_return co_await await_members(action, std::move(result));
+  result["port"] = port;
+  co_return co_await await_members(keyspace, port, std::move(result));
 }
 
-Async<Document> PortAdmin::erase(Action action) {
-  Document deletion = co_await action.run_base();
+Async<Document> PortAdmin::erase(const KeyspaceAction& keyspace) {
+  boost::json::object result;
+  const auto error = co_await delete_named_keyspace(keyspace, &result);
   // A missing keyspace can have a port, if an earlier deletion has ended between its two steps.
-  if (deletion.http_status != 200 && deletion.http_status != 404) co_return deletion;
+  if (error && error->http_status != 404) co_return *error;
   bool has_proposed = false;  // in any attempt
   const auto release_port = [&](ControlState* state) {
-    const bool had_port = state->others.erase(port_record_key(action.keyspace)) != 0;
+    const bool had_port = state->others.erase(port_record_key(keyspace.name)) != 0;
     has_proposed = has_proposed || had_port;
     return had_port;
   };
   // Deleting a keyspace without a port does not need the control group.
-  const bool knows_port = ports_.contains(action.keyspace);
-  uint64_t deadline_ns = action.request.deadline_ns;
+  const bool knows_port = ports_.contains(keyspace.name);
+  uint64_t deadline_ns = keyspace.deadline_ns;
   if (!knows_port) deadline_ns = std::min(deadline_ns, scope_.now_ns() + kPortLookupNs);
   KvCode code = KvCode::starting;
   if (is_serving() && topology_->control->cluster.level >= kKeyspacePortLevel) {
@@ -237,23 +240,24 @@ Async<Document> PortAdmin::erase(Action action) {
                              "the keyspace is deleted, but the control group did "
                              "not release its port in time; delete it again");
   }
-  if (!has_proposed) co_return deletion;
-  if (deletion.http_status == 404) deletion.json = R"({"done":true})";
-  co_return co_await await_members(action, fields_of(deletion.json));
+  if (!has_proposed) co_return error.value_or(json_document(result));
+  if (error) result["done"] = true;
+  co_return co_await await_members(keyspace, 0, std::move(result));
 }
 
-Async<Document> PortAdmin::await_members(const Action& action, boost::json::object result) {
+Async<Document> PortAdmin::await_members(const KeyspaceAction& keyspace, uint16_t port,
+                                         boost::json::object result) {
   const uint64_t until_ns = scope_.now_ns() + kPortSettlingNs;
   auto survey = co_await survey_members();
-  while (survey && !survey->listeners.has_settled(action.keyspace, action.port)) {
+  while (survey && !survey->listeners.has_settled(keyspace.name, port)) {
     const uint64_t next_ns = scope_.now_ns() + kPortSurveyPauseNs;
-    if (next_ns >= until_ns || next_ns + kLongestPortSurveyNs >= action.request.deadline_ns) break;
+    if (next_ns >= until_ns || next_ns + kLongestPortSurveyNs >= keyspace.deadline_ns) break;
     co_await scope_.sleep_until(next_ns);
     survey = co_await survey_members();
   }
-  if (survey && action.port != 0) {
-    result["listeners"] = survey->listeners.listeners_of(action.keyspace);
-    result["missing_nodes"] = survey->listeners.missing_nodes(action.keyspace, action.port);
+  if (survey && port != 0) {
+    result["listeners"] = survey->listeners.listeners_of(keyspace.name);
+    result["missing_nodes"] = survey->listeners.missing_nodes(keyspace.name, port);
   }
   co_return Document{200, boost::json::serialize(result)};
 }

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "cluster/documents.h"
+#include "admin/responses.h"
 #include "runtime/peer_rpc.h"
 
 namespace grey::kv {

@@ -1,4 +1,4 @@
-#include "cluster/relay.h"
+#include "admin/relay.h"
 
 #include <algorithm>
 #include <utility>
