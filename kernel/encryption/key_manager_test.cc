@@ -363,7 +363,7 @@ TEST_F(KeyManagerTest, TheMonitorAllowsForASlowProvider) {
   KeyMonitor monitor(keys_.get(), &log_, {.wait = {}, .overdue = {}});
   monitor.start(&notices);
   const auto began = std::chrono::steady_clock::now();
-  while (monitor.check_keys(1, &state_, &error_).code == grey::StatusCode::would_block) {
+  while (monitor.check_keys(2, &state_, &error_).code == grey::StatusCode::would_block) {
     std::this_thread::yield();
   }
   EXPECT_GE(std::chrono::steady_clock::now() - began, 2 * kUsualTime);

@@ -13,6 +13,8 @@
 namespace greyd {
 namespace {
 
+constexpr uint32_t kRefreshOrWouldBlock = 2;  // see KeyRotation::check_keys()
+
 // The remedy comes first, because a long cause may be truncated.
 std::string restart_warning(const RestartCheck& result) {
   if (result.problem.empty()) return {};
@@ -96,9 +98,9 @@ bool KeyMonitor::admit_requested_check() {
   return true;
 }
 
-std::optional<RestartCheck> KeyMonitor::latest_result(bool refresh) {
+std::optional<RestartCheck> KeyMonitor::latest_result(uint32_t refresh) {
   std::unique_lock lock(mutex_);
-  if (refresh && notices_ && !checking_ && admit_requested_check()) {
+  if (refresh != 0 && notices_ && !checking_ && admit_requested_check()) {
     checking_ = true;
     check_began_ = Clock::now();
     changed_.notify_all();
@@ -109,7 +111,7 @@ std::optional<RestartCheck> KeyMonitor::latest_result(bool refresh) {
   if (checking_ && result_.problem.empty() && Clock::now() >= deadline) {
     publish({.problem = "the key provider has not responded"});
   }
-  if (!refresh || !checking_) return result_;
+  if (refresh != kRefreshOrWouldBlock || !checking_) return result_;
   is_awaited_ = true;
   // A problem stands until a check clears it, but an earlier success proves nothing.
   return result_.problem.empty() ? std::nullopt : std::optional(result_);
@@ -146,7 +148,7 @@ grey::Status KeyMonitor::rotate_keys(uint32_t dry_run, grey::KeyState* out,
 
 grey::Status KeyMonitor::check_keys(uint32_t refresh, grey::KeyState* out,
                                     grey::ErrorText* error) noexcept {
-  const std::optional<RestartCheck> latest = latest_result(refresh != 0);
+  const std::optional<RestartCheck> latest = latest_result(refresh);
   if (!latest) {
     grey::set_error(error, "the key check is still waiting for the key provider");
     return grey::make_status(grey::StatusCode::would_block);

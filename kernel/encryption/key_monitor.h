@@ -42,7 +42,6 @@ class KeyMonitor final : public Borrowed<grey::KeyRotation> {
   void key_state(grey::KeyState* out) noexcept override { keys_->key_state(out); }
   grey::Status rotate_keys(uint32_t dry_run, grey::KeyState* out,
                            grey::ErrorText* error) noexcept override;
-  // `would_block`: the check that `refresh` asks for is still in progress.
   grey::Status check_keys(uint32_t refresh, grey::KeyState* out,
                           grey::ErrorText* error) noexcept override;
 
@@ -52,7 +51,7 @@ class KeyMonitor final : public Borrowed<grey::KeyRotation> {
   void run();
   void check();
   bool admit_requested_check();  // with `mutex_` held
-  std::optional<RestartCheck> latest_result(bool refresh);
+  std::optional<RestartCheck> latest_result(uint32_t refresh);
   void publish(const RestartCheck& result);  // with `mutex_` held
 
   KeyManager* const keys_;

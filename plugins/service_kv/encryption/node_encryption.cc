@@ -31,7 +31,8 @@ void add_restart_check(KeyRotation* rotation, bool refresh, NodeEncryptionState*
   auto offered = sized<KeyState>();
   auto error = sized<ErrorText>();
   state->has_systemd_credentials = std::getenv("CREDENTIALS_DIRECTORY") != nullptr;
-  const Status status = rotation->check_keys(refresh ? 1 : 0, &offered, &error);
+  constexpr uint32_t kRefreshOrWouldBlock = 2;
+  const Status status = rotation->check_keys(refresh ? kRefreshOrWouldBlock : 0, &offered, &error);
   if (status.code == StatusCode::would_block) {
     state->is_key_check_pending = true;
   } else if (!status.ok()) {

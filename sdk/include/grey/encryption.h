@@ -108,6 +108,7 @@ class KeyRotation : public Object {
   // Reports the host's latest periodic check, within about a second. It fails, and sets `error`, if
   // the provider's keys and the stored ring would not allow a restart. `out` has the fingerprint of
   // the provider's first key. If `refresh` is 1, an outdated check is repeated first.
+  // With 2, a host from 0.5.0 on also returns `would_block` while that check is in progress.
   virtual Status check_keys(uint32_t refresh, KeyState* out, ErrorText* error) noexcept = 0;
 
  protected:
