@@ -3,6 +3,6 @@
 #ifndef GREY_VERSION_H_
 #define GREY_VERSION_H_
 
-#define GREY_RELEASE_VERSION "0.4.0"
+#define GREY_RELEASE_VERSION "0.5.0"
 
 #endif  // GREY_VERSION_H_
