@@ -33,8 +33,10 @@ void guard_remedy(const boost::json::value& status, Finding* finding) {
   if (finding->stops == Stops::nothing && !command_stops) return;
   const std::string warning = stop_warning_for(status, *finding);
   if (warning.empty()) return;
-  finding->remedy = warning + (command_stops ? " Only then: " : " ") + finding->remedy;
-  if (!command_stops) return;
+  // An only member has nothing to wait for.
+  const bool must_wait = command_stops && field(status, "members") != "1";
+  finding->remedy = warning + (must_wait ? " Only then: " : " ") + finding->remedy;
+  if (!must_wait) return;
   finding->command = "greyctl cluster replication";
   finding->run_on.clear();
 }

@@ -237,10 +237,12 @@ int problem_rank(const Problem& problem) {
   return affects_service ? 1 : 2;
 }
 
-// Any command on the node, except reading its log, may stop it or need it stopped.
-void postpone_remedy(const Problem& problem, boost::json::object* finding) {
+// Any command on the node, except reading its log, may stop it or need it stopped. An only member
+// keeps its command, because there is nothing to wait for.
+void postpone_remedy(const ClusterView& view, const Problem& problem,
+                     boost::json::object* finding) {
   const ProblemKind& kind = problem_kind(problem.code);
-  if (kind.run_on == ProblemKind::RunOn::client ||
+  if (view.topology->members.size() == 1 || kind.run_on == ProblemKind::RunOn::client ||
       std::string_view(kind.command).starts_with("journalctl ")) {
     (*finding)["remedy"] = problem.stop_warning + " " + kind.remedy;
     return;
@@ -272,7 +274,7 @@ boost::json::object problem_finding(const ClusterView& view, const Problem& prob
   out["command"] = kind.command;
   out["run_on"] = nullptr;
   if (kind.run_on == ProblemKind::RunOn::node && !nodes.empty()) out["run_on"] = nodes.front();
-  if (!problem.stop_warning.empty()) postpone_remedy(problem, &out);
+  if (!problem.stop_warning.empty()) postpone_remedy(view, problem, &out);
   return out;
 }
 

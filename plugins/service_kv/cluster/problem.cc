@@ -124,7 +124,8 @@ constexpr ProblemKind kProblemKinds[] = {
      "greyctl cluster set --forget-repository NAME.",
      kOnClient, "greyctl backup list --from REPOSITORY"},
     {ProblemCode::backup_failed, "backup.failed", kWarning,
-     "Correct the error; the next stored backup clears it. If the repository is retired, run "
+     "Correct the error; it clears when that agent works again. If the agent or the repository is "
+     "retired, run "
      "greyctl cluster set --forget-repository NAME.",
      kOnClient, "greyctl backup list --from REPOSITORY"},
     {ProblemCode::split_stalled, "splits.stalled", kCritical,

@@ -18,8 +18,7 @@ const char* stop_risk_text(StopRisk risk) {
       return "it could not start again. First correct its configuration, certificates or keys";
     case StopRisk::quorum:
       return "a quorum depends on it. First bring the other nodes and replicas back, or, if that "
-             "is "
-             "impossible, plan for downtime";
+             "is impossible, plan for downtime";
     case StopRisk::rollback:
       return "acknowledged writes could be lost. First let the rolled-back node catch up";
     case StopRisk::relay:
@@ -35,10 +34,13 @@ class StopRiskFinder {
   explicit StopRiskFinder(const ClusterView& view) : view_(view) {}
 
   std::map<uint32_t, StopRisk> find() {
+    // Such a node sees no leaders until it is restarted, and no quorum can include it.
+    const bool is_outdated =
+        std::ranges::count(view_.problems, ProblemCode::members_outdated, &Problem::code) != 0;
     for (const uint32_t number : serving_groups(view_)) {
       const GroupSummary group = summarize(view_, number);
       if (!group.leader) {
-        add_survivors(number);
+        if (!is_outdated) add_survivors(number);
         continue;
       }
       // While the voters change, the old and the new ones each need a quorum.
