@@ -101,7 +101,10 @@ std::string Agent::obstacle() const {
 }
 
 bool Agent::should_resign() {
-  if (obstacle().empty()) {
+  // A busy cluster may refuse a single restore point to any agent.
+  const bool is_first_refusal =
+      point_backoff_.failures == 1 && Clock::now() + kRetryPause < point_backoff_.not_before;
+  if (obstacle().empty() || is_first_refusal) {
     resign_at_.reset();
     return false;
   }
