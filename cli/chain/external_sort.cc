@@ -170,7 +170,14 @@ void ExternalSort::spill() {
 
 RecordSource ExternalSort::finish() {
   if (runs_.empty()) return sorted_buffer();
-  spill();
+  RecordSource records = read();
+  scratch_.reset();
+  return records;
+}
+
+RecordSource ExternalSort::read() {
+  if (runs_.empty()) return std::make_unique<BufferReader>(buffer_, offsets_);
+  if (!offsets_.empty()) spill();
   while (runs_.size() > kMaxMergedRuns) {
     const std::shared_ptr<Scratch> source = std::exchange(scratch_, make_scratch_());
     const std::vector<ScratchRange> runs = std::exchange(runs_, {});
@@ -180,7 +187,7 @@ RecordSource ExternalSort::finish() {
       runs_.push_back(append_run(group, scratch_.get()));
     }
   }
-  return std::make_unique<MergingReader>(std::exchange(scratch_, {}), runs_);
+  return std::make_unique<MergingReader>(scratch_, runs_);
 }
 
 }  // namespace greyctl

@@ -47,6 +47,8 @@ class ExternalSort {
   // The records by their keys' bytes, and equal keys in the order of add(). Call it once. The
   // result does not depend on this object.
   RecordSource finish();
+  // Like finish(), but keeps the records, so it can be repeated.
+  RecordSource read();
 
  private:
   RecordSource sorted_buffer();

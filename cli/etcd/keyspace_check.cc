@@ -88,7 +88,10 @@ void KeyspaceCheck::check_space(const StagedKeyspace& staged, const boost::json:
     demand.add_records(root, kRecordsPerLease * leases + sizes.keys, sizes.key_bytes);
   // The keyspace's state, and a deletion marker for each erased key.
   demand.add_records(root, 1 + (keyspace.is_null() ? 0 : count_field(keyspace, "keys")), 0);
-  refuse_if(capacity_problem(context_, demand, fetch_capacity(context_.api()),
+  // Refusing to repeat an interrupted restore would leave the keyspace unavailable.
+  const bool is_repeat = field(keyspace, "state") == "importing";
+  refuse_if(capacity_problem(context_.api(), demand,
+                             !is_repeat && !context_.has("skip-space-check"),
                              [this](const std::string& text) { warn(text); }));
 }
 

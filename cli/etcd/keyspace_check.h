@@ -24,8 +24,8 @@ class KeyspaceCheck {
   // the list, or null.
   void require_fit(const StagedKeyspace& staged, const boost::json::value& keyspace);
 
-  // The cluster's limit for a request.
-  uint64_t max_batch_bytes() const { return max_batch_bytes_.value_or(UINT64_MAX); }
+  // The cluster's limit for a request. Empty if it cannot check its limits in advance.
+  std::optional<uint64_t> max_batch_bytes() const { return max_batch_bytes_; }
 
  private:
   std::string size_problem(boost::json::object sizes);

@@ -32,10 +32,12 @@ uint64_t import_batch_bytes(uint64_t item_bytes) {
   return kBatchOverheadBytes + kEntryOverheadBytes + (item_bytes / 3 + 2) * 4;
 }
 
-KeyspaceImport::KeyspaceImport(Context& context, std::string name, uint64_t max_batch_bytes)
+KeyspaceImport::KeyspaceImport(Context& context, std::string name,
+                               std::optional<uint64_t> max_batch_bytes)
     : context_(context),
       name_(std::move(name)),
-      max_batch_bytes_(std::min(max_batch_bytes, kPreferredBatchBytes)) {}
+      max_batch_bytes_(std::min(max_batch_bytes.value_or(UINT64_MAX), kPreferredBatchBytes)),
+      has_checked_limits_(max_batch_bytes.has_value()) {}
 
 boost::json::value KeyspaceImport::step(const char* name, boost::json::object fields) {
   fields["name"] = name_;
@@ -116,7 +118,8 @@ void KeyspaceImport::add(boost::json::array* list, boost::json::object entry, ui
 
 uint64_t KeyspaceImport::flush() {
   if (leases_.empty() && items_.empty()) return skipped_;
-  boost::json::object batch{{"name", name_}, {"compacted_revision", compacted_}, {"restore", true}};
+  boost::json::object batch{
+      {"name", name_}, {"compacted_revision", compacted_}, {"restore", has_checked_limits_}};
   batch["leases"] = std::exchange(leases_, {});
   batch["items"] = std::exchange(items_, {});
   bytes_ = 0;

@@ -5,6 +5,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,7 +26,7 @@ uint64_t import_batch_bytes(uint64_t item_bytes);
 // Failure.
 class KeyspaceImport {
  public:
-  KeyspaceImport(Context& context, std::string name, uint64_t max_batch_bytes);
+  KeyspaceImport(Context& context, std::string name, std::optional<uint64_t> max_batch_bytes);
 
   // The keyspace must be missing or empty.
   void begin();
@@ -48,6 +49,7 @@ class KeyspaceImport {
   const std::string name_;
   uint64_t compacted_ = 0;  // identifies this import
   const uint64_t max_batch_bytes_;
+  const bool has_checked_limits_;  // otherwise each batch is subject to max_leases
   boost::json::array leases_;
   boost::json::array items_;
   std::vector<std::pair<int64_t, int64_t>> granted_;  // ids and TTLs

@@ -24,7 +24,10 @@ class KeyspaceRestore {
     read_keyspace();
     check.require_fit(staged, keyspace_);
     if (context_.has("dry-run")) return report(staged, std::nullopt);
-    confirm(staged);
+    if (confirm(staged)) {  // The operator may have taken long to reply.
+      read_keyspace();
+      check.require_fit(staged, keyspace_);
+    }
     try {
       report(staged, replace(staged, check.max_batch_bytes()));
     } catch (const Failure& failure) {
@@ -53,10 +56,11 @@ class KeyspaceRestore {
            std::to_string(summary.revision);
   }
 
-  void confirm(const StagedKeyspace& staged) const {
+  // Returns whether it has asked.
+  bool confirm(const StagedKeyspace& staged) const {
     if (context_.has("yes") || keyspace_.is_null() || !context_.in_is_terminal() ||
         !context_.err_is_terminal()) {
-      return;
+      return false;
     }
     context_.err() << "This replaces the " << keys_text(present_keys()) << " of the keyspace "
                    << name_ << " with " << source_text(staged)
@@ -64,10 +68,12 @@ class KeyspaceRestore {
     std::string reply;
     std::getline(context_.in(), reply);
     if (reply != name_) throw Failure(kFailed, "cancelled; nothing was changed");
+    context_.api().disconnect();  // The node may have closed the idle connection.
+    return true;
   }
 
   // Returns the new revision.
-  uint64_t replace(const StagedKeyspace& staged, uint64_t max_batch_bytes) {
+  uint64_t replace(const StagedKeyspace& staged, std::optional<uint64_t> max_batch_bytes) {
     KeyspaceImport target(context_, name_, max_batch_bytes);
     target.replace();
     target.send(staged, "Restored");

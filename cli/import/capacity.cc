@@ -25,6 +25,13 @@ std::string disk_owner(const boost::json::value& disk) {
   return node.empty() ? "a node" : node;
 }
 
+void for_each_slot_of(const boost::json::value& disk, const std::function<void(uint64_t)>& visit) {
+  for (const boost::json::value& range : array_field(disk, "slots")) {
+    const uint64_t end = std::min<uint64_t>(count_field(range, "end"), grey::backup::kSlotCount);
+    for (uint64_t slot = count_field(range, "begin"); slot < end; ++slot) visit(slot);
+  }
+}
+
 }  // namespace
 
 CapacityDemand::CapacityDemand() : bytes_by_slot_(grey::backup::kSlotCount) {}
@@ -46,30 +53,41 @@ void CapacityDemand::add_quota_use(const std::string& prefix, int64_t growth_byt
 // no credit, because an engine frees its space only later.
 uint64_t CapacityDemand::needed_on(const boost::json::value& disk) const {
   uint64_t bytes = 0;
-  for (const boost::json::value& range : array_field(disk, "slots")) {
-    const uint64_t end = std::min<uint64_t>(count_field(range, "end"), bytes_by_slot_.size());
-    for (uint64_t slot = count_field(range, "begin"); slot < end; ++slot) {
-      bytes += bytes_by_slot_[slot];
-    }
-  }
+  for_each_slot_of(disk, [&](uint64_t slot) { bytes += bytes_by_slot_[slot]; });
   return bytes + bytes / 2 + std::min(bytes, kMaxLogShareBytes);
+}
+
+bool CapacityDemand::meets_full_shard(const boost::json::value& capacity) const {
+  std::vector<int> replicas(bytes_by_slot_.size());
+  std::vector<int> full(bytes_by_slot_.size());
+  for (const boost::json::value& disk : array_field(capacity, "disks")) {
+    const bool is_full = is_measured(disk) && count_field(disk, "available_bytes") == 0;
+    for_each_slot_of(disk, [&](uint64_t slot) {
+      ++replicas[slot];
+      if (is_full) ++full[slot];
+    });
+  }
+  for (size_t slot = 0; slot < bytes_by_slot_.size(); ++slot) {
+    if (bytes_by_slot_[slot] != 0 && full[slot] != 0 && 2 * full[slot] >= replicas[slot])
+      return true;
+  }
+  return false;
 }
 
 std::string CapacityDemand::disk_problem(const boost::json::value& capacity) const {
   std::string problem;
-  bool is_certain = false;
   for (const boost::json::value& disk : array_field(capacity, "disks")) {
     if (!is_measured(disk)) continue;
     const uint64_t needed = needed_on(disk);
     const uint64_t available = count_field(disk, "available_bytes");
     if (needed <= available) continue;
-    is_certain = is_certain || available == 0;
     problem += disk_owner(disk) + " needs about " + size_text(needed) + " of disk space, but has " +
                (available == 0 ? "none" : size_text(available)) + " above its reserve; ";
   }
   if (problem.empty()) return "";
   return problem + "free or add disk space" +
-         (is_certain ? "" : ", or pass --skip-space-check if the data compresses well");
+         (meets_full_shard(capacity) ? ""
+                                     : ", or pass --skip-space-check if the data compresses well");
 }
 
 std::string CapacityDemand::quota_problem(const boost::json::value& capacity) const {
@@ -110,16 +128,16 @@ boost::json::value fetch_capacity(Api& api) {
   return parse_document(body);
 }
 
-std::string capacity_problem(Context& context, const CapacityDemand& demand,
-                             boost::json::value capacity,
+std::string capacity_problem(Api& api, const CapacityDemand& demand, bool uses_estimate,
                              const std::function<void(const std::string&)>& warn) {
   constexpr int kCapacityRetries = 3;
   constexpr std::chrono::milliseconds kCapacityPause{500};
+  boost::json::value capacity = fetch_capacity(api);
   // Quota usage lags behind deletes, and a busy node can miss one survey.
   for (int retry = 0; retry < kCapacityRetries && !capacity.is_null(); ++retry) {
     if (demand.quota_problem(capacity).empty() && demand.unknown_disks(capacity).empty()) break;
-    context.api().wait(kCapacityPause);
-    capacity = fetch_capacity(context.api());
+    api.wait(kCapacityPause);
+    capacity = fetch_capacity(api);
   }
   if (capacity.is_null()) {
     warn(
@@ -127,7 +145,8 @@ std::string capacity_problem(Context& context, const CapacityDemand& demand,
     return "";
   }
   std::string problem = demand.quota_problem(capacity);
-  if (!problem.empty() || context.has("skip-space-check")) return problem;
+  if (!problem.empty()) return problem;
+  if (!uses_estimate && !demand.meets_full_shard(capacity)) return "";
   for (const std::string& node : demand.unknown_disks(capacity)) {
     warn("cannot check the disk space of " + node + ", which did not report it");
   }

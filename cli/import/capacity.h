@@ -27,6 +27,8 @@ class CapacityDemand {
   // Both are empty if the writes fit.
   std::string disk_problem(const boost::json::value& capacity) const;
   std::string quota_problem(const boost::json::value& capacity) const;
+  // Whether some records go to a shard in which no majority of the replicas has any space.
+  bool meets_full_shard(const boost::json::value& capacity) const;
   // The nodes that would store some of the records, but have not reported their disk space.
   std::vector<std::string> unknown_disks(const boost::json::value& capacity) const;
 
@@ -47,9 +49,9 @@ Flag skip_space_check_flag();
 // Null if the endpoint's release lacks the route. Throws Failure.
 boost::json::value fetch_capacity(Api& api);
 
-// Why the writes do not fit, or "". `warn` gets what cannot be checked. Throws Failure.
-std::string capacity_problem(Context& context, const CapacityDemand& demand,
-                             boost::json::value capacity,
+// Why the writes do not fit, or "". `warn` gets what cannot be checked. Without `uses_estimate`,
+// only a shard that is already full is a lack of disk space. Throws Failure.
+std::string capacity_problem(Api& api, const CapacityDemand& demand, bool uses_estimate,
                              const std::function<void(const std::string&)>& warn);
 
 }  // namespace greyctl

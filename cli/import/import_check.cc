@@ -87,8 +87,9 @@ void ImportCheck::add_put(const ImportRecord& record, uint64_t replaced_bytes) {
 
 void ImportCheck::finish(ImportReport& report) {
   if (!capacity_) return;
-  const std::string problem = capacity_problem(
-      context_, demand_, *capacity_, [&report](const std::string& text) { report.warn(text); });
+  const std::string problem =
+      capacity_problem(context_.api(), demand_, !context_.has("skip-space-check"),
+                       [&report](const std::string& text) { report.warn(text); });
   if (!problem.empty()) throw Failure(kFailed, "the input does not fit: " + problem);
 }
 

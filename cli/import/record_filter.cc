@@ -3,6 +3,7 @@
 #include <string>
 
 #include "grey/common/reserved_keys.h"
+#include "import/capacity.h"
 #include "import/key_reader.h"
 #include "import/leased_keys.h"
 #include "import/namespaces.h"
@@ -47,7 +48,7 @@ bool RecordFilter::admit(ImportRecord* record) {
     record->ttl_ms = kShortenedTtlMs;
     ++shortened_ttls_;
   }
-  return api_ != nullptr || check_default_limits(*record);
+  return !options_.dry_run || check_default_limits(*record);
 }
 
 bool RecordFilter::admit_reserved(ImportRecord* record) {
@@ -96,6 +97,9 @@ bool RecordFilter::check_default_limits(const ImportRecord& record) {
   } else {
     return true;
   }
+  // ImportCheck applies the real limits, if the cluster reports them.
+  if (!has_real_limits_) has_real_limits_ = api_ != nullptr && !fetch_capacity(*api_).is_null();
+  if (*has_real_limits_) return true;
   if (options_.skip_invalid) {
     report_.skip_invalid(record_text(record) + ": " + problem);
     return false;

@@ -26,7 +26,7 @@ class RecordFilter {
   // Reports what admit() has left out or altered.
   void finish();
 
-  // The records that an offline dry run has admitted although they exceed a default limit.
+  // The records that a dry run has admitted although they exceed a default limit.
   uint64_t oversized() const { return oversized_; }
 
  private:
@@ -38,6 +38,7 @@ class RecordFilter {
   const ImportOptions& options_;
   ImportReport& report_;
   Api* api_;
+  std::optional<bool> has_real_limits_;
   std::optional<bool> cluster_reserves_;
   std::map<std::string, bool> new_names_;  // Whether each is that of a renamed key.
   uint64_t renamed_keys_ = 0;

@@ -20,7 +20,7 @@ struct StagedRecordHead {
 }  // namespace
 
 SortedRecords::SortedRecords(const ScratchFactory& make_scratch)
-    : make_scratch_(make_scratch), sort_(std::in_place, make_scratch, kRecordSortBytes) {}
+    : make_scratch_(make_scratch), sort_(make_scratch, kRecordSortBytes) {}
 
 void SortedRecords::add(const ImportRecord& record) {
   StagedRecordHead head{record.ttl_ms, record.position.size(), record.value.size()};
@@ -33,17 +33,15 @@ void SortedRecords::add(const ImportRecord& record) {
   std::string fields(reinterpret_cast<const char*>(&head), sizeof head);
   fields += record.position;
   if (!is_large) fields += record.value;
-  sort_->add(record.key, fields);
+  sort_.add(record.key, fields);
 }
 
-void SortedRecords::drain(const RecordSink& sink, bool keep) {
-  const RecordSource sorted = sort_->finish();
-  sort_.emplace(make_scratch_, kRecordSortBytes);
+void SortedRecords::for_each(const RecordSink& sink) {
+  const RecordSource sorted = sort_.read();
   for (auto next = sorted->next(); next;) {
     std::string key(next->key);
     std::string fields;
     for (; next && next->key == key; next = sorted->next()) fields = next->value;
-    if (keep) sort_->add(key, fields);
     sink(decode(std::move(key), fields));
   }
 }

@@ -3,7 +3,6 @@
 #define GREY_CLI_IMPORT_SORTED_RECORDS_H_
 
 #include <memory>
-#include <optional>
 
 #include "chain/external_sort.h"
 #include "import/record.h"
@@ -16,14 +15,14 @@ class SortedRecords {
   explicit SortedRecords(const ScratchFactory& make_scratch);
 
   void add(const ImportRecord& record);
-  // Passes on the last record of each key, in ascending order. With `keep`, it can be called again.
-  void drain(const RecordSink& sink, bool keep);
+  // Passes on the last record of each key, in ascending order. It can be repeated.
+  void for_each(const RecordSink& sink);
 
  private:
   ImportRecord decode(std::string key, std::string_view fields);
 
   const ScratchFactory make_scratch_;
-  std::optional<ExternalSort> sort_;
+  ExternalSort sort_;
   std::shared_ptr<Scratch> large_values_;  // The sort takes only small records.
 };
 

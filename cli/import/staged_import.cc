@@ -139,12 +139,11 @@ class StagedImport {
 
   // This is the dry run, and the real run begins with it.
   void check_writes() {
-    ImportCheck check(context_);
-    ConditionalWriter planner(context_.api(), options_, report_, taken_ms_, &check);
+    ConditionalWriter planner(context_.api(), options_, report_, taken_ms_, &check_);
     report_.begin_phase("Compared");
-    pass_records(planner, !options_.dry_run);
+    pass_records(planner);
     report_.end_phase();
-    check.finish(report_);
+    check_.finish(report_);
     planned_ = planner.counts();
   }
 
@@ -152,7 +151,7 @@ class StagedImport {
     ConditionalWriter writer(context_.api(), options_, report_, taken_ms_);
     report_.begin_phase("Processed");
     try {
-      pass_records(writer, false);
+      pass_records(writer);
     } catch (const Failure& failure) {
       throw interrupted(failure, writer);
     }
@@ -179,8 +178,10 @@ class StagedImport {
 
   void confirm(const ImportSource& source) {
     if (context_.has("yes")) return;
-    if (options_.is_restore && context_.in_is_terminal()) return confirm_restore(source);
-    if (extra_ > 0) confirm_deletion();
+    const bool confirms_restore = options_.is_restore && context_.in_is_terminal();
+    if (!confirms_restore && extra_ == 0) return;
+    confirms_restore ? confirm_restore(source) : confirm_deletion();
+    check_.finish(report_);  // The operator may have taken long to reply.
   }
 
   void confirm_deletion() {
@@ -205,7 +206,7 @@ class StagedImport {
     if (reply != "y" && reply != "Y" && reply != "yes") throw Failure(kFailed, "cancelled");
   }
 
-  void pass_records(ConditionalWriter& writer, bool keep) {
+  void pass_records(ConditionalWriter& writer) {
     uint64_t done = 0;
     const auto advance = [&] {
       ++done;
@@ -219,9 +220,9 @@ class StagedImport {
       writer.erase(std::move(record.key));
       advance();
     };
-    records_.drain(put, keep);
+    records_.for_each(put);
     writer.flush();
-    extra_keys_.drain(erase, keep);
+    extra_keys_.for_each(erase);
     writer.flush();
   }
 
@@ -261,6 +262,7 @@ class StagedImport {
   SortedRecords records_;
   ExternalSort input_keys_;   // Only for --replace.
   SortedRecords extra_keys_;  // In the cluster, but not in the input.
+  ImportCheck check_{context_};
   ImportCounts planned_;
   uint64_t staged_ = 0;
   uint64_t extra_ = 0;

@@ -117,7 +117,8 @@ int kv_import(Context& context) {
     throw Failure(kFailed, "the import is incomplete, because other clients kept writing " +
                                keys_text(counts->contended));
   }
-  if (filter.oversized() > 0) {
+  // Such a dry run is about one cluster, whose limits may be higher. Its warnings must suffice.
+  if (!counts && filter.oversized() > 0) {
     throw Failure(kFailed, "the default size limits would reject " + keys_text(filter.oversized()) +
                                "; raise the cluster's limits, or pass --skip-invalid");
   }

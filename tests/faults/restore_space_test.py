@@ -80,6 +80,8 @@ class RestoreSpace(AccessTest):
         for step in ({"name": "space", "step": "clear", "compacted_revision": before[0][0][0]},
                      {"name": "new", "step": "begin"}):
             self.assertEqual(self.small.call(None, "POST", IMPORTS, step).status, 507)
+        for line in RESTORES:
+            self.assertIn("has none", self.greyctl(f"{line} --dry-run --skip-space-check", False))
         self.assertEqual(self.state(), before)
         self.greyctl("etcd keyspace delete space --yes")
 
