@@ -20,7 +20,7 @@ grey_add_plugin(storage_rocksdb ENTRY plugin.cc
           encryption/database_files.cc encryption/encrypted_file_system.cc
           encryption/encrypted_writer.cc encryption/file_cipher.cc encryption/file_header.cc
           encryption/file_inventory.cc encryption/live_manifest.cc encryption/rocks_encryption.cc
-          rocks_slowdown.cc
+          rocks_flush_marker.cc rocks_open_check.cc rocks_slowdown.cc
   LIBRARIES grey::common OpenSSL::Crypto PkgConfig::XXHASH
             $<IF:$<TARGET_EXISTS:RocksDB::rocksdb-shared>,RocksDB::rocksdb-shared,RocksDB::rocksdb>)
 
@@ -32,7 +32,7 @@ grey_add_test(storage_rocksdb_test
           rocks_pace_test.cc rocks_page_cache_test.cc rocks_partitioner_test.cc rocks_random_test.cc
           rocks_scan_test.cc rocks_space_test.cc rocks_compactor_test.cc rocks_cold_gets_test.cc
           rocks_key_counts_test.cc rocks_large_blocks_test.cc rocks_scan_batches_test.cc
-          rocks_flush_test.cc rocks_options_test.cc rocks_slowdown_test.cc
+          rocks_flush_test.cc rocks_open_check_test.cc rocks_options_test.cc rocks_slowdown_test.cc
   LIBRARIES storage_rocksdb_objects grey::testkit)
 grey_add_test(storage_rocksdb_corruption_test
   SOURCES rocks_corruption_test.cc

@@ -13,6 +13,7 @@
 
 #include "grey/glue/engine.h"
 #include "rocks_open.h"
+#include "rocks_open_check.h"
 #include "rocks_options.h"
 
 namespace grey::rocks {
@@ -49,21 +50,27 @@ rocksdb::EnvOptions table_files(const rocksdb::Options& options, const std::stri
   return files;
 }
 
+Status open_failure(const std::string& path, const rocksdb::Status& status, ErrorText* error) {
+  set_error(error, "cannot open RocksDB in " + path + ": " + status.ToString());
+  // A file that is missing is an error of the disk to RocksDB. It will not come back.
+  const bool missing = status.ToString().find(std::strerror(ENOENT)) != std::string::npos;
+  if (missing) return make_status(StatusCode::corruption, "a database file is missing");
+  return to_status(status);
+}
+
 }  // namespace
 
 Status RocksEngine::open(const std::string& path, const rocksdb::Options& options,
                          ErrorText* error) {
-  rocksdb::Status status = open_database(path, options);
+  rocksdb::Status status = check_before_open(options, path);
+  if (status.ok()) status = open_database(path, options);
   if (status.ok()) status = load_records();
   if (!status.ok()) {
     db_.reset();
-    set_error(error, "cannot open RocksDB in " + path + ": " + status.ToString());
-    // A file that is missing is an error of the disk to RocksDB. It will not come back.
-    const bool missing = status.ToString().find(std::strerror(ENOENT)) != std::string::npos;
-    if (missing) return make_status(StatusCode::corruption, "a database file is missing");
-    return to_status(status);
+    return open_failure(path, status, error);
   }
   options_ = options;
+  flush_marker_.reset(db());
   quarantine_.start();
   table_folder_ = path + kTableFolder;
   std::error_code fault;
@@ -81,13 +88,16 @@ Status RocksEngine::open(const std::string& path, const rocksdb::Options& option
 Status RocksEngine::open_to_read(const std::string& path, const rocksdb::Options& options,
                                  ErrorText* error) {
   if (const rocksdb::Status there = options.env->FileExists(path + "/CURRENT"); !there.ok()) {
+    const rocksdb::Status checked = check_before_open(options, path);
+    if (!checked.ok()) return open_failure(path, checked, error);
     set_error(error, path + " is not a RocksDB database: CURRENT is missing");
     return make_status(StatusCode::not_found, "no database");
   }
-  const rocksdb::Status status = open_rocksdb(options, path, OpenMode::read_only, &db_);
+  rocksdb::Status status = open_rocksdb(options, path, OpenMode::read_only, &db_);
+  if (status.ok()) status = check_manifest_is_complete(db());
   if (!status.ok()) {
-    set_error(error, "cannot open RocksDB in " + path + ": " + status.ToString());
-    return to_status(status);
+    db_.reset();
+    return open_failure(path, status, error);
   }
   options_ = options;
   read_only_ = true;

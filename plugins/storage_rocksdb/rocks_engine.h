@@ -20,6 +20,7 @@
 
 #include "grey/common/striped_mutex.h"
 #include "grey/storage.h"
+#include "rocks_flush_marker.h"
 #include "rocks_keys.h"
 #include "rocks_lookup.h"
 #include "rocks_quarantine.h"
@@ -172,6 +173,7 @@ class RocksEngine {
   std::mutex flush_mutex_;  // held for a whole flush; taken before `mutex_`
   std::atomic<uint64_t> flushes_begun_{0};
   uint64_t last_successful_flush_ = 0;  // its value of `flushes_begun_`; under `flush_mutex_`
+  FlushMarker flush_marker_;            // under `flush_mutex_`
   std::atomic<uint64_t> views_{0};
   static constexpr uint64_t kNoNotice = UINT64_MAX;
   std::atomic<uint64_t> unused_since_{0};  // a sequence number; see take_unused_notice()

@@ -35,6 +35,7 @@ Status RocksEngine::flush_now() {
   const uint64_t tombstones = tombstones_written_;
   const rocksdb::Status status = db_->Flush(options);
   if (!status.ok()) return to_status(status);
+  flush_marker_.advance(db());
   last_successful_flush_ = number;
   tombstones_flushed_ = tombstones;
   std::lock_guard lock(mutex_);

@@ -16,6 +16,7 @@
 #include "encryption/database_files.h"
 #include "grey/glue/finding.h"
 #include "rocks_open.h"
+#include "rocks_open_check.h"
 #include "rocks_options.h"
 
 namespace grey::rocks {
@@ -62,7 +63,8 @@ Status RocksUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
   const rocksdb::Options options = files.options();
   std::unique_ptr<rocksdb::DB> db;
   const auto words = [&](const rocksdb::Status& of) { return files.printable(of.ToString()); };
-  const rocksdb::Status opened = open_rocksdb(options, path, OpenMode::read_only, &db);
+  rocksdb::Status opened = open_rocksdb(options, path, OpenMode::read_only, &db);
+  if (opened.ok()) opened = check_manifest_is_complete(db.get());
   if (!opened.ok()) {
     if (is_passing(opened)) {
       set_error(error, "cannot open RocksDB in " + std::string(path) + ": " + opened.ToString());
