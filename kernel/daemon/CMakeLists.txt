@@ -27,6 +27,7 @@ add_library(greyd_daemon STATIC
   signal_watch.cc
   small_file.cc
   space_reserve.cc
+  startup_check.cc
   unix_socket.cc)
 target_link_libraries(greyd_daemon
   PUBLIC grey::sdk grey_commit greyd_config greyd_host greyd_levels greyd_peers greyd_plugin Threads::Threads

@@ -11,6 +11,7 @@
 #include "daemon/plugins_json.h"
 #include "daemon/reload_socket.h"
 #include "daemon/runtime_sizing.h"
+#include "daemon/startup_check.h"
 #include "daemon/unix_socket.h"
 #include "grey/api.h"
 #include "grey/metrics.h"
@@ -188,9 +189,11 @@ void Daemon::start() {
   for (size_t i = 0; ok && i < parts_.plugins.size(); ++i) ok = load_plugin_at(i, &error);
   services_.plugins_json = plugins_json(parts_.plugins);
   host_metrics_.show_plugins(parts_.plugins);
-  ok = ok && lifecycle_.start(&error) && start_peers(&error);
+  if (ok) error = check_data_before_start(parts_.config, parts_.plugins, services_);
+  const bool refused = ok && !error.empty();
+  ok = ok && !refused && lifecycle_.start(&error) && start_peers(&error);
   if (!ok) {
-    const bool damaged = lifecycle_.failure() == grey::StatusCode::corruption;
+    const bool damaged = refused || lifecycle_.failure() == grey::StatusCode::corruption;
     if (damaged && !error.ends_with("greyctl repair")) {
       error += "; run greyctl fsck for details and greyctl repair to fix it";
     }

@@ -27,11 +27,16 @@ struct BothRecords {
   Status first = ok_status();
   Status copy = ok_status();
 
-  explicit BothRecords(Files* files) {
+  explicit BothRecords(Host* host) {
     GenesisRecord record;
-    first = load_genesis_record(files, &record, kGenesisPath);
+    first = load_genesis_record(host->files(), &record, kGenesisPath);
     if (first.ok()) good = record;
-    copy = load_genesis_record(files, &record, kGenesisCopyPath);
+    copy = load_genesis_record(host->files(), &record, kGenesisCopyPath);
+    // A start replaces another cluster's record with the copy.
+    const Uuid own = uuid_of(own_identity(host).cluster_id);
+    if (first.ok() && copy.ok() && good.cluster_id != own && record.cluster_id == own) {
+      first = make_status(StatusCode::corruption);
+    }
     if (!first.ok() && copy.ok()) good = record;
   }
   bool known() const { return first.ok() || copy.ok(); }
@@ -107,7 +112,7 @@ Status check_split_records(Host* host, Storage* storage, Examiner* examiner, Sha
 Status RecordUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
   if (const Status status = check_access_file_key(host_, error); !status.ok()) return status;
   const Identity identity = own_identity(host_);
-  const BothRecords found(host_->files());
+  const BothRecords found(host_);
   for (const Status& status : {found.first, found.copy}) {
     if (status.ok() || is_damage(status)) continue;
     set_error(error, std::string(kGenesisPath) + ": " + describe(status));
@@ -180,7 +185,7 @@ Status RecordUpkeep::check_restored(Examiner* examiner) {
 Status RecordUpkeep::repair(Examiner* examiner, ErrorText* error) noexcept {
   const Identity identity = own_identity(host_);
   if (identity.number == 0) return ok_status();
-  const BothRecords found(host_->files());
+  const BothRecords found(host_);
   if (found.first.ok() && found.copy.ok()) return ok_status();
   Status status = found.first.ok() ? ok_status() : examiner->keep_copy(kGenesisPath);
   if (status.ok() && !found.copy.ok()) status = examiner->keep_copy(kGenesisCopyPath);
@@ -239,7 +244,7 @@ Status RecordUpkeep::compare_shards(const GenesisRecord& record, const ShardMap&
 
 Status RecordUpkeep::Record::member(uint32_t number, const char* node_id,
                                     MemberRecord* out) noexcept {
-  const BothRecords found(host_->files());
+  const BothRecords found(host_);
   if (!found.known()) return found.first;
   for (const ClusterMember& member : found.good.members) {
     if (number != 0 ? member.number != number : member.node_id != node_id) continue;

@@ -1,0 +1,154 @@
+#include "daemon/startup_check.h"
+
+#include <algorithm>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+#include "daemon/plugin_host.h"
+#include "grey/glue/plugin.h"
+#include "grey/maintenance.h"
+#include "grey/offline.h"
+#include "plugin/descriptor_check.h"
+#include "plugin/library.h"
+
+namespace greyd {
+namespace {
+
+// Keeps the findings that can prevent a start.
+struct StartupFindings final : grey::Examiner {
+  void progress(const char*, uint64_t, uint64_t) noexcept override {}
+  void found(const grey::Finding* finding) noexcept override {
+    if (finding->damage == grey::Damage::marked) incomplete_paths.emplace_back(finding->path);
+    if (finding->damage != grey::Damage::beyond_repair) return;
+    fatal = std::string(finding->path) + ": " + finding->meaning + "; " + finding->remedy;
+  }
+  grey::Status set_aside(const char*) noexcept override {
+    return grey::make_status(grey::StatusCode::failed_precondition);
+  }
+  grey::Status keep_copy(const char* path) noexcept override { return set_aside(path); }
+
+  std::string fatal;
+  std::vector<std::string> incomplete_paths;
+};
+
+// Makes an engine open its files read-only, and hides the lines that the real start logs again.
+class CheckHost final : public PluginHost {
+ public:
+  using PluginHost::PluginHost;
+
+  grey::Object* query(const char* interface_id) noexcept override {
+    grey::Object* offline = read_only_.query(interface_id);
+    return offline ? offline : PluginHost::query(interface_id);
+  }
+  grey::Log* log() noexcept override { return &silent_log_; }
+
+ private:
+  struct ReadOnly final : Borrowed<grey::OfflineHost> {
+    bool read_only() noexcept override { return true; }
+    grey::Status read_input(uint8_t*, uint64_t, uint64_t*) noexcept override {
+      return grey::make_status(grey::StatusCode::unsupported);
+    }
+  };
+  struct SilentLog final : Borrowed<grey::Log> {
+    bool enabled(grey::LogLevel) noexcept override { return false; }
+    void write(grey::LogLevel, grey::ByteView) noexcept override {}
+  };
+
+  ReadOnly read_only_;
+  SilentLog silent_log_;
+};
+
+struct CheckContext {
+  const Config& config;
+  const std::vector<PluginFile>& plugins;
+  NodeServices& services;
+};
+
+// A temporary instance of a plugin. It has no interfaces if the node does not use that plugin.
+class CheckInstance {
+ public:
+  CheckInstance(const CheckContext& node, std::string_view kind, const std::string& name) {
+    const auto file = std::ranges::find_if(node.plugins, [&](const PluginFile& each) {
+      return kind == each.descriptor.kind && name == each.descriptor.name;
+    });
+    std::string error;
+    const PluginEntry entry = file == node.plugins.end() ? nullptr : load_plugin(*file, &error);
+    if (!entry) return;
+    const auto& options = node.config.plugins.options;
+    const PluginOptions* given = options.contains(name) ? &options.at(name) : nullptr;
+    host_ = std::make_unique<CheckHost>(node.services, name,
+                                        values_of(option_specs(file->descriptor), given));
+    plugin_ = create_plugin(entry, host_.get(), &error);
+  }
+
+  // For the bundled engines, which have stopped when stop() returns.
+  grey::StatusCode start_and_stop(grey::ErrorText* error) const {
+    if (!plugin_) return grey::StatusCode::unsupported;
+    const grey::Status status = plugin_->start(error);
+    plugin_->stop(grey::completion([](grey::Status) {}));
+    return status.code;
+  }
+
+  template <typename Interface>
+  grey::Ref<Interface> query() const {
+    return plugin_ ? grey::query_interface<Interface>(plugin_.get()) : grey::Ref<Interface>();
+  }
+
+  // False if the check did not complete.
+  bool check(StartupFindings* findings) const {
+    const auto maintenance = query<grey::Maintenance>();
+    grey::ErrorText error = grey::empty_error_text();
+    return maintenance && maintenance->check(findings, &error).ok();
+  }
+
+ private:
+  std::unique_ptr<CheckHost> host_;
+  grey::Ref<grey::Plugin> plugin_;
+};
+
+// Whether this is a one-node cluster whose log is too short to rebuild an empty engine.
+bool is_engine_irreplaceable(const CheckContext& node, const CheckInstance& service) {
+  const auto record = service.query<grey::ClusterRecord>();
+  grey::MemberRecord member{};
+  member.struct_size = sizeof(member);
+  if (!record || !record->member(node.services.identity->number(), "", &member).ok()) return false;
+  if (member.copies != 1) return false;
+
+  const CheckInstance consensus(node, "consensus", "raft");
+  const auto log = consensus.query<grey::LogRecord>();
+  StartupFindings findings;
+  if (!log || !consensus.check(&findings) || log->copies() > 1) return false;
+  // With the log but no engine, the service reports the shards that a replay cannot rebuild.
+  auto without_log = std::exchange(node.services.interface_of, [&log](std::string_view id) {
+    return id == grey::LogRecord::kInterfaceId ? log.get() : nullptr;
+  });
+  const bool checked = service.check(&findings);
+  node.services.interface_of = std::move(without_log);
+  return checked && std::ranges::count(findings.incomplete_paths, node.config.storage.engine) != 0;
+}
+
+}  // namespace
+
+// Only the bundled plugins take part: the SDK promises others that checks never run on a loop.
+std::string check_data_before_start(const Config& config, const std::vector<PluginFile>& plugins,
+                                    NodeServices services) {
+  if (services.identity->number() == 0) return "";
+  services.interface_of = [](const char*) -> grey::Object* { return nullptr; };
+  const CheckContext node{config, plugins, services};
+  const CheckInstance service(node, "service", "kv");
+  StartupFindings findings;
+  if (service.check(&findings) && !findings.fatal.empty()) return findings.fatal;
+
+  const std::string& engine = config.storage.engine;
+  if (engine != "rocksdb" && engine != "lmdb") return "";
+  grey::ErrorText error = grey::empty_error_text();
+  const grey::StatusCode opened = CheckInstance(node, "storage", engine).start_and_stop(&error);
+  if (opened == grey::StatusCode::corruption) return "plugin " + engine + ": " + error.text;
+  if (opened != grey::StatusCode::not_found || !is_engine_irreplaceable(node, service)) return "";
+  return "the database in " + config.node.data_dir + "/" + engine +
+         " is missing, and neither the Raft log nor another node can rebuild it. Check that its "
+         "disk is mounted and readable";
+}
+
+}  // namespace greyd
