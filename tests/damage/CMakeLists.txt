@@ -2,6 +2,7 @@
 grey_add_harness_test(damage_offline_test offline_test.py LABELS cluster)
 grey_add_harness_test(damage_campaign campaign.py LABELS cluster ARGS --rounds 12)
 grey_add_harness_test(damage_kills_test kills_test.py LABELS cluster SLOTS 2 ARGS --rounds 15)
+grey_add_harness_test(damage_starts_test starts_test.py SAMPLED NEEDS crash_points LABELS cluster)
 foreach(engine rocksdb lmdb)
   grey_add_harness_test(live_corruption_${engine} live_corruption_test.py LABELS cluster long-sample
                         ARGS --engine ${engine} --rounds 5)
