@@ -83,10 +83,11 @@ std::vector<ConfigError> data_conflicts(const Config& config) {
         in_quotes(now)));
   };
   compare("consensus.engine", wrote.consensus, wanted.consensus,
-          "give the node an empty data directory");
+          "back up the cluster with the old engine and restore it into new data directories");
   compare("storage.engine", wrote.storage, wanted.storage,
-          "remove the directory " + config.node.data_dir + "/" + wrote.storage +
-              " while the other nodes are running, to rebuild this node from them");
+          "move the directory " + config.node.data_dir + "/" + wrote.storage +
+              " away if other nodes have replicas of all its shards, and keep it until they have "
+              "rebuilt this node. Without replicas, back up with the old engine and restore");
   return errors;
 }
 

@@ -68,8 +68,8 @@ std::unique_ptr<NodeIdentity> NodeIdentity::load(const DataDir& data_dir, const 
     } else if (found->node_id != config.node.id) {
       *error = "node.data_dir " + data_dir.path() + " belongs to the node \"" + found->node_id +
                "\", but node.id is \"" + config.node.id +
-               "\": correct node.id, or use a different data directory. A directory that never "
-               "belonged to a cluster can be emptied";
+               "\": correct node.id, or use a different data directory";
+      if (found->number == 0) *error += ". This one never belonged to a cluster; move it away";
     } else {
       stored = *found;
     }

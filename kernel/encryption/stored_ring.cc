@@ -9,8 +9,10 @@
 namespace greyd {
 namespace {
 
+// Without its keys, the node cannot tell whether the directory has the only copy.
 constexpr char kRebuildRemedy[] =
-    "empty the directory and let the node rejoin its cluster, or restore a backup";
+    "restore a backup into a new data directory, or let the node rejoin with a new one if other "
+    "nodes have replicas of all its shards. Keep this directory, which may have the only copy";
 
 RingCopy read_ring_copy(const std::string& data_dir, const char* name,
                         std::span<const SecretKey> masters) {
@@ -41,7 +43,7 @@ std::string locked_message(const std::string& data_dir, const KeyRing& ring,
   if (masters.empty()) {
     return needed +
            ", but security.encryption.key_provider is not set: set it again. To turn encryption "
-           "off, " +
+           "off, first start with the key and take a backup; then " +
            kRebuildRemedy;
   }
   std::string supplied;

@@ -72,8 +72,9 @@ std::string Quarantine::move(const std::string& path) {
   if (!error.empty()) return error;
   if (::rename(from.c_str(), to.c_str()) != 0) {
     return "cannot move " + from + " to " + to + ": " + std::strerror(errno) +
-           (errno == EXDEV || errno == EBUSY ? "; it is a separate file system: empty it manually"
-                                             : "");
+           (errno == EXDEV || errno == EBUSY
+                ? "; it is a separate file system: move its contents away manually and keep them"
+                : "");
   }
   note("moved here: " + path);
   return "";

@@ -44,7 +44,8 @@ std::string how_to_get_record(Host* host) {
   const Identity identity = own_identity(host);
   const std::vector<std::string> peers = read_settings(host->config()).peers;
   if (identity.number > peers.size() && !peers.empty()) {
-    return "empty the data directory; the node then rejoins as a new member and is rebuilt";
+    return "restore a copy of the file. If other nodes have replicas of all its shards, you can "
+           "instead move the data directory away; the node then rejoins as a new member";
   }
   if (peers.size() == 1)
     return "no other node has the file: restore a copy of it, or restore a backup";

@@ -21,7 +21,8 @@ constexpr char kUnknownDataKey[] =
     "keyring file that belongs to this data directory. The log was not changed";
 constexpr char kNotAuthentic[] =
     "Raft log entries have a valid checksum but fail authentication, so the log or the key ring "
-    "was altered; restore this data directory, or wipe it and rejoin. The log was not changed";
+    "was altered; restore this data directory, or move it away and rejoin if other nodes have "
+    "replicas. The log was not changed";
 
 Status decryption_failure(const char* text) {
   return make_status(StatusCode::permission_denied, text);
