@@ -56,7 +56,9 @@ std::string RotationVerdict::text() const {
   } else if (!has_changed_key_) {
     text +=
         "No master key changed. To change it, have the providers return the new key first\n"
-        "and the current one second, then run this again.\n";
+        "and the current one second, then run this again.\n"
+        "A restart also changes it. If greyctl encryption fingerprint shows that only your\n"
+        "new key is named above, the rotation is complete.\n";
   }
   for (const std::string& key : removable_keys_) {
     text += "The old master key may now be removed from the members' providers: " + key + ".\n";
@@ -67,7 +69,7 @@ std::string RotationVerdict::text() const {
     text += "A node sees a new key in a systemd credential only after a restart.\n";
   }
   if (!credential_nodes_.empty()) {
-    text += "If you have added one, keep both keys and restart, one at a time: " +
+    text += "If yours is not in use yet, keep both keys and restart, one at a time: " +
             doctor::joined(credential_nodes_) + ".\n";
   }
   return text;

@@ -19,7 +19,8 @@ std::string missing_file_problem(const Config& config) {
   if (has(kHalfRestoredName) && !has(kFormatName)) {
     return directory + " contains an incomplete restore: run greyctl snapshot restore again";
   }
-  if (!has(config.consensus.engine) && !has(config.storage.engine)) return {};
+  if (!has(config.consensus.engine) && !has(config.storage.engine))
+    return foreign_directory_problem(directory);
   for (const char* name : {kFormatName, kIdentityName}) {
     if (!has(name)) return directory + " has data but no file " + name + ": run greyctl repair";
   }

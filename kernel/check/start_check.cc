@@ -67,7 +67,8 @@ ProbeResult probe_as_service(const Config& config, const std::vector<PluginFile>
   ProbeResult result = fork_probe(config, plugins, &user);
   result.message = "as user " + user.name + ", " + result.message;
   const bool is_decided = result.outcome == ProbeEvent::done || result.outcome == ProbeEvent::error;
-  if (is_decided && has_file_access) return result;
+  // Without file access, root has loaded the plugins, so an error is not a lack of permission.
+  if (result.outcome == ProbeEvent::error || (is_decided && has_file_access)) return result;
   // Root can still find a wrong key. The files that the user cannot access have their own warnings.
   ProbeResult as_root = fork_probe(config, plugins, nullptr);
   if (is_decided || as_root.outcome != ProbeEvent::done || concerns_credential(result)) {
@@ -106,8 +107,10 @@ StartCheck check_start_after_reload(const Config& running, const Config& config,
   StartCheck check{directory_errors(config)};
   ProbeResult result = spawn_probe(config.source.file);
   // An outage of the running provider is no fault of the file, and the key monitor reports it.
-  // A node that is about to enable encryption may get its credential only at the restart.
-  if (result.outcome == ProbeEvent::key_unavailable &&
+  // A node that is about to enable encryption, or whose provider has no options left, may get its
+  // credential only at the restart.
+  const bool has_options = key_provider_settings(config).size() > 1;
+  if (result.outcome == ProbeEvent::key_unavailable && has_options &&
       !running.security.encryption.key_provider.empty() &&
       key_provider_settings(running) != key_provider_settings(config)) {
     result.outcome = ProbeEvent::error;

@@ -150,6 +150,11 @@ std::string foreign_problem(const std::string& path, const SmallFile& format) {
 
 }  // namespace
 
+std::string foreign_directory_problem(const std::string& path) {
+  if (::access(path.c_str(), R_OK | X_OK) != 0 || exists(path, kFormatName)) return {};
+  return foreign_problem(path, {});
+}
+
 std::string space_warning(const std::string& path) {
   constexpr uint64_t kLeastMiB = 2048;
   struct statvfs facts {};

@@ -57,6 +57,9 @@ class DataDir {
 // deletes: tables and the log need room to let go of anything.
 std::string space_warning(const std::string& path);
 
+// Why a start would refuse a directory without FORMAT, or "". Skips one that cannot be read.
+std::string foreign_directory_problem(const std::string& path);
+
 // The content of FORMAT, see docs/formats/data-directory.md.
 std::string format_text(uint32_t level, const std::string& version, const DataEngines& engines);
 
