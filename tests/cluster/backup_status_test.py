@@ -82,7 +82,7 @@ class BackupStatus(AccessTest):
     def test_invalid_reports_are_refused(self):
         for fields in ({"name": "A/b"}, {"name": "a" * 65}, {"name": ""}, {"repository": ""}, {"newest_ms": -1},
                        {"newest_ms": "1"}, {"newest_ms": hours_ago(-1)}, {"max_age_ms": 2**63}, {"continuous": 1},
-                       {"error": None}, {"newest": 1}):
+                       {"error": 1}, {"newest": 1}):
             self.report(status=400, **fields)
         self.assertEqual(self.listed(), {})
 

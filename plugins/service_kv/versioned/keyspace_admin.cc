@@ -48,6 +48,8 @@ boost::json::object KeyspaceAction::describe(const KeyspaceState& state) const {
 }
 
 Document keyspace_error(const KeyspaceReply& reply) {
+  // Released versions of greyctl try another endpoint after 503, but end an import after 429.
+  if (reply.code == KvCode::busy) return error_document(KvCode::no_quorum, reply.message);
   if (reply.code != KvCode::condition_failed) return error_document(reply.code, reply.message);
   return unsafe(
       "the keyspace is in the wrong state for this step of an import: it has keys, the import "
