@@ -187,7 +187,8 @@ std::string KeyManager::mark_format() {
 
 std::string KeyManager::next_generation_problem() {
   if (ring_.generation() >= kMaxDataKeys) {
-    return "the key ring is full: empty the data directory and let the node rejoin its cluster";
+    return "the key ring is full: replace this node, or restore a backup into a new data directory "
+           "if it is the only one. Keep this directory until the cluster is healthy";
   }
   return confirm_first_key().message;
 }
