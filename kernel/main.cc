@@ -117,8 +117,13 @@ int run_daemon(DaemonParts parts, KeyManager* keys) {
   NamedLog log(parts.log_sink, "greyd");
   KeyMonitor monitor(keys, &log);
   parts.keys = &monitor;
+  parts.start_keys = [keys, &monitor](grey::Notices* notices) -> StartFailure {
+    if (!keys->missing_key_problem().empty()) return {kExitData, "a data key is missing"};
+    if (const KeyError error = keys->start()) return {exit_status_of(error), error.message};
+    monitor.start(notices);  // its checks must not overlap with start()
+    return {};
+  };
   auto daemon = std::make_unique<Daemon>(parts);
-  monitor.start(daemon->notices());
   int status = daemon->run();
   const bool is_provider_idle = monitor.stop();
   daemon.reset();
@@ -171,7 +176,7 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
       NodeIdentity::load(*data_dir, config, version, &error);
   if (!identity) return fail(kExitData);
   KeyManager* const keys = encryption.keys();
-  if (const KeyError problem = keys ? keys->start() : KeyError{}) return fail_for_key(problem);
+  if (const KeyError problem = keys ? keys->load() : KeyError{}) return fail_for_key(problem);
   configure_allocator(config.runtime.memory_bytes);
   return run_daemon({config, composition.plugins, version, log_sink, *data_dir, *identity,
                      descriptors, check_plugins, give_back_memory, on_ready, config_file},

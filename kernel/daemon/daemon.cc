@@ -32,6 +32,13 @@ std::string version_text() {
   return std::to_string(grey::kSdkMajor) + "." + std::to_string(grey::kSdkMinor);
 }
 
+StartFailure damaged_data(std::string error) {
+  if (!error.ends_with("greyctl repair")) {
+    error += "; run greyctl fsck for details and greyctl repair to fix it";
+  }
+  return {Daemon::kDamaged, std::move(error)};
+}
+
 }  // namespace
 
 Daemon::Daemon(const DaemonParts& parts)
@@ -184,21 +191,11 @@ void Daemon::start() {
         "the disk is full: starting with " + std::to_string(given >> 20) + " MiB of the reserve");
   }
   inspection_.add_settings(shown_settings(parts_.config));
-  std::string error;
-  bool ok = true;
-  for (size_t i = 0; ok && i < parts_.plugins.size(); ++i) ok = load_plugin_at(i, &error);
-  services_.plugins_json = plugins_json(parts_.plugins);
-  host_metrics_.show_plugins(parts_.plugins);
-  if (ok) error = check_data_before_start(parts_.config, parts_.plugins, services_);
-  const bool refused = ok && !error.empty();
-  ok = ok && !refused && lifecycle_.start(&error) && start_peers(&error);
-  if (!ok) {
-    const bool damaged = refused || lifecycle_.failure() == grey::StatusCode::corruption;
-    if (damaged && !error.ends_with("greyctl repair")) {
-      error += "; run greyctl fsck for details and greyctl repair to fix it";
-    }
-    shut_down("start", with_config_key(error, parts_.config));
-    if (damaged) exit_status_ = kDamaged;
+  StartFailure failure = prepare_data();
+  if (failure.exit_status == 0) failure = start_plugins();
+  if (failure.exit_status != 0) {
+    shut_down("start", with_config_key(failure.message, parts_.config));
+    exit_status_ = failure.exit_status;
     return;
   }
   log_addresses();
@@ -210,6 +207,23 @@ void Daemon::start() {
   if (exit_status_ == 0) notify_systemd();
   if (!parts_.on_ready) return;
   ready_watch_.start(static_cast<grey::KvService*>(interface_of(grey::KvService::kInterfaceId)));
+}
+
+StartFailure Daemon::prepare_data() {
+  const std::string refusal = check_data_before_start(parts_.config, parts_.plugins, services_);
+  if (!refusal.empty()) return damaged_data(refusal);
+  return parts_.start_keys ? parts_.start_keys(&notices_) : StartFailure{};
+}
+
+StartFailure Daemon::start_plugins() {
+  std::string error;
+  bool ok = true;
+  for (size_t i = 0; ok && i < parts_.plugins.size(); ++i) ok = load_plugin_at(i, &error);
+  services_.plugins_json = plugins_json(parts_.plugins);
+  host_metrics_.show_plugins(parts_.plugins);
+  if (ok && lifecycle_.start(&error) && start_peers(&error)) return {};
+  if (lifecycle_.failure() == grey::StatusCode::corruption) return damaged_data(error);
+  return {1, error};
 }
 
 bool Daemon::load_plugin_at(size_t index, std::string* error) {

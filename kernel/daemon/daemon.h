@@ -42,6 +42,11 @@
 
 namespace greyd {
 
+struct StartFailure {
+  int exit_status = 0;  // 0: no failure
+  std::string message;
+};
+
 // What the daemon is made of; checked already. All of it is borrowed.
 struct DaemonParts {
   const Config& config;                    // after size_runtime()
@@ -56,6 +61,8 @@ struct DaemonParts {
   std::function<void()> on_ready = nullptr;  // on loop 0, when the node first serves requests
   const ConfigFile* config_file = nullptr;   // null: the node has none
   grey::Object* keys = nullptr;              // see NodeServices
+  // May write the key ring. On loop 0, after the data has passed its check and before plugins load.
+  std::function<StartFailure(grey::Notices*)> start_keys = nullptr;
 };
 
 // One running node: owns every top-level object, in the order of construction; they end in the
@@ -73,7 +80,7 @@ class Daemon {
 
   // Runs the node on the calling thread, which becomes loop 0, until a signal or a plugin ends it.
   // Returns the exit status: 0 after an orderly end on request, kDamaged when a plugin cannot start
-  // because of what stands in the data directory, 1 otherwise. Once.
+  // because of what stands in the data directory, that of start_keys, or else 1. Once.
   int run();
 
   grey::Notices* notices() { return &notices_; }
@@ -88,6 +95,8 @@ class Daemon {
 
   // Loop 0, in this order. start() ends in begin_stop() if anything fails.
   void start();
+  StartFailure prepare_data();
+  StartFailure start_plugins();
   bool load_plugin_at(size_t index, std::string* error);
   bool start_peers(std::string* error);
   void log_addresses();

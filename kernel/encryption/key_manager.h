@@ -45,7 +45,7 @@ class KeyManager {
 
   // Opens and heals the ring, or enables encryption if the directory, which must have a valid
   // FORMAT, is plaintext. Rotates if the master key has changed. A failed write is an error only
-  // while enabling.
+  // while enabling. May follow load().
   KeyError start();
 
   // After start(): fetches the keys and reads the ring again.

@@ -28,7 +28,7 @@ struct KeyCheckTimes {
 // notice. Plugins reach the KeyManager through it, so that checks and rotations never overlap.
 class KeyMonitor final : public Borrowed<grey::KeyRotation> {
  public:
-  // The pointers are borrowed. `keys` has been started.
+  // The pointers are borrowed. `keys` must be started before start().
   KeyMonitor(KeyManager* keys, grey::Log* log, KeyCheckTimes times = {});
   // Waits for the provider, if stop() has returned false.
   ~KeyMonitor() override;
