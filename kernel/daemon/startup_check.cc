@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "daemon/plugin_host.h"
+#include "grey/glue/bytes.h"
 #include "grey/glue/plugin.h"
 #include "grey/maintenance.h"
 #include "grey/offline.h"
+#include "host/named_log.h"
 #include "plugin/descriptor_check.h"
 #include "plugin/library.h"
 
@@ -20,6 +22,9 @@ struct StartupFindings final : grey::Examiner {
   void progress(const char*, uint64_t, uint64_t) noexcept override {}
   void found(const grey::Finding* finding) noexcept override {
     if (finding->damage == grey::Damage::marked) incomplete_paths.emplace_back(finding->path);
+    if (finding->damage == grey::Damage::lost || finding->damage == grey::Damage::mendable) {
+      needs_repair = std::string(finding->path) + ": " + finding->meaning;
+    }
     if (finding->damage != grey::Damage::beyond_repair) return;
     fatal = std::string(finding->path) + ": " + finding->meaning + "; " + finding->remedy;
   }
@@ -29,6 +34,7 @@ struct StartupFindings final : grey::Examiner {
   grey::Status keep_copy(const char* path) noexcept override { return set_aside(path); }
 
   std::string fatal;
+  std::string needs_repair;
   std::vector<std::string> incomplete_paths;
 };
 
@@ -68,7 +74,9 @@ struct CheckContext {
 // A temporary instance of a plugin. It has no interfaces if the node does not use that plugin.
 class CheckInstance {
  public:
-  CheckInstance(const CheckContext& node, std::string_view kind, const std::string& name) {
+  CheckInstance(const CheckContext& node, std::string_view kind, const std::string& name,
+                ConfigValues values = {})
+      : log_(*node.services.log_sink, name) {
     const auto file = std::ranges::find_if(node.plugins, [&](const PluginFile& each) {
       return kind == each.descriptor.kind && name == each.descriptor.name;
     });
@@ -77,15 +85,15 @@ class CheckInstance {
     if (!entry) return;
     const auto& options = node.config.plugins.options;
     const PluginOptions* given = options.contains(name) ? &options.at(name) : nullptr;
-    host_ = std::make_unique<CheckHost>(node.services, name,
-                                        values_of(option_specs(file->descriptor), given));
+    values.merge(values_of(option_specs(file->descriptor), given));
+    host_ = std::make_unique<CheckHost>(node.services, name, std::move(values));
     plugin_ = create_plugin(entry, host_.get(), &error);
   }
 
   // For the bundled engines, which have stopped when stop() returns.
   grey::StatusCode start_and_stop(grey::ErrorText* error) const {
     if (!plugin_) return grey::StatusCode::unsupported;
-    const grey::Status status = plugin_->start(error);
+    const grey::Status status = log_if_denied(plugin_->start(error), error);
     plugin_->stop(grey::completion([](grey::Status) {}));
     return status.code;
   }
@@ -99,22 +107,47 @@ class CheckInstance {
   bool check(StartupFindings* findings) const {
     const auto maintenance = query<grey::Maintenance>();
     grey::ErrorText error = grey::empty_error_text();
-    return maintenance && maintenance->check(findings, &error).ok();
+    return maintenance && log_if_denied(maintenance->check(findings, &error), &error).ok();
   }
 
  private:
+  // A missing data key ends the start before the real instance can name the file.
+  grey::Status log_if_denied(grey::Status status, const grey::ErrorText* error) const {
+    if (status.code == grey::StatusCode::permission_denied) {
+      log_.write(grey::LogLevel::error, grey::view_of(std::string_view(error->text)));
+    }
+    return status;
+  }
+
+  mutable NamedLog log_;
   std::unique_ptr<CheckHost> host_;
   grey::Ref<grey::Plugin> plugin_;
 };
 
-// Whether this is a one-node cluster whose log is too short to rebuild an empty engine.
-bool is_engine_irreplaceable(const CheckContext& node, const CheckInstance& service) {
+// Whether the cluster has never had another node, as `repair --accept-loss` requires.
+bool has_only_copy(const CheckContext& node, const CheckInstance& service) {
   const auto record = service.query<grey::ClusterRecord>();
   grey::MemberRecord member{};
   member.struct_size = sizeof(member);
   if (!record || !record->member(node.services.identity->number(), "", &member).ok()) return false;
-  if (member.copies != 1) return false;
+  return member.copies == 1;
+}
 
+// Recovery would cut the log at a missing file, and putting the file back would no longer help.
+std::string check_log_files(const CheckContext& node) {
+  ConfigValues values;
+  values["only_if_incomplete"].text = "true";  // avoids reading a complete log twice
+  const CheckInstance consensus(node, "consensus", "raft", std::move(values));
+  const auto log = consensus.query<grey::LogRecord>();
+  StartupFindings findings;
+  if (!log || !consensus.check(&findings) || log->copies() > 1) return "";
+  if (findings.needs_repair.empty()) return "";
+  return "a file of the Raft log is missing or truncated, and no other node has its data (" +
+         findings.needs_repair + "). Put the file back if you can";
+}
+
+// Whether the log is too short to rebuild an empty engine.
+bool is_engine_irreplaceable(const CheckContext& node, const CheckInstance& service) {
   const CheckInstance consensus(node, "consensus", "raft");
   const auto log = consensus.query<grey::LogRecord>();
   StartupFindings findings;
@@ -139,13 +172,16 @@ std::string check_data_before_start(const Config& config, const std::vector<Plug
   const CheckInstance service(node, "service", "kv");
   StartupFindings findings;
   if (service.check(&findings) && !findings.fatal.empty()) return findings.fatal;
+  const bool is_alone = has_only_copy(node, service);
+  if (std::string problem = is_alone ? check_log_files(node) : ""; !problem.empty()) return problem;
 
   const std::string& engine = config.storage.engine;
   if (engine != "rocksdb" && engine != "lmdb") return "";
   grey::ErrorText error = grey::empty_error_text();
   const grey::StatusCode opened = CheckInstance(node, "storage", engine).start_and_stop(&error);
   if (opened == grey::StatusCode::corruption) return "plugin " + engine + ": " + error.text;
-  if (opened != grey::StatusCode::not_found || !is_engine_irreplaceable(node, service)) return "";
+  if (opened != grey::StatusCode::not_found || !is_alone) return "";
+  if (!is_engine_irreplaceable(node, service)) return "";
   return "the database in " + config.node.data_dir + "/" + engine +
          " is missing, and neither the Raft log nor another node can rebuild it. Check that its "
          "disk is mounted and readable";

@@ -13,7 +13,7 @@
 namespace greyd {
 
 // Returns why the node must not start, or "": the service's records are lost, the engine is corrupt
-// or another node's, or it is missing and neither the log nor another node can rebuild it. Errors
+// or another node's, or the engine or a log file is missing and nothing can rebuild it. Errors
 // that prevent a check are left for the plugins to report. Changes nothing. Blocking; loop 0.
 std::string check_data_before_start(const Config& config, const std::vector<PluginFile>& plugins,
                                     NodeServices services);

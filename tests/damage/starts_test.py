@@ -47,6 +47,11 @@ def damage(path, how):
             file.truncate({"empty": 0, "halve": used // 2, "shorten": max(used - 1, 0)}[how])
 
 
+def generation(segment):
+    """From the first batch header; see docs/formats/raft-log.md."""
+    return int.from_bytes(segment.read_bytes()[16:24], "little")
+
+
 def all_cases(directory):
     """Yields (glob, damage) for the oldest and the newest file of each kind, and for each directory."""
     kinds = {}
@@ -73,11 +78,15 @@ class StartTest(ClusterTest):
         self.data = Path(self.node.data_dir)
         self.written = set()
         if encrypted:
-            key_file = Path(self.cluster.directory, "master.key")
-            key_file.touch(0o600)
-            key_file.write_text(new_key())
-            self.cluster.more += f"    file: {{path: {key_file}}}\nsecurity: {{encryption: {{key_provider: file}}}}\n"
-            self.node.write_config()
+            self.enable_encryption()
+
+    def enable_encryption(self):
+        key_file = Path(self.cluster.directory, "master.key")
+        key_file.touch(0o600)
+        key_file.write_text(new_key())
+        self.cluster.more += f"    file: {{path: {key_file}}}\nsecurity: {{encryption: {{key_provider: file}}}}\n"
+        self.node.write_config()
+        return key_file
 
     def put(self, key, value):
         with self.node.client(PATIENCE_S) as client:
@@ -151,12 +160,15 @@ class SingleNode(StartTest):
         self.cluster.wait_healthy()
         return self.readable_keys()
 
-    def run_cases(self, engine, encrypted, sample):
+    def make_image(self, engine, encrypted):
         self.configure(engine, encrypted)
         self.fill()
         self.node.kill()
         (self.data / "reserve").write_bytes(b"smaller, so that copies are cheap")
         self.image = shutil.copytree(self.data, Path(self.cluster.directory, "image"))
+
+    def run_cases(self, engine, encrypted, sample):
+        self.make_image(engine, encrypted)
         for glob, how in sample if Settings.sample else all_cases(self.image):
             with self.subTest(file=glob, damage=how):
                 self.load(glob, how)
@@ -182,6 +194,48 @@ class SingleNode(StartTest):
         """LMDB does not support encryption at rest."""
         self.run_cases("lmdb", False, [("lmdb/data.mdb", "remove"), ("lmdb/data.mdb", "empty"),
                                        ("raft/lane-1/tail", "halve")])
+
+    def assert_starts_with_all_keys(self):
+        self.assertTrue(self.try_start())
+        self.cluster.wait_healthy()
+        self.assertEqual(self.readable_keys(), self.written)
+        self.node.kill()
+
+    def test_log_files_can_be_put_back(self):
+        self.make_image("rocksdb", False)
+        segments = sorted(self.image.glob("raft/lane-1/segment-*"), key=generation)
+        segment = str(segments[-2].relative_to(self.image))
+        cases = [(segment, "remove"), ("raft", "remove"), ("raft/lane-0/tail", "remove"), (segment, "halve"),
+                 ("raft/FORMAT", "remove"), ("raft/lane-0/manifest", "remove"), ("raft/lane-1/manifest", "remove")]
+        for name, how in cases[:3] if Settings.sample else cases:
+            with self.subTest(file=name, damage=how):
+                self.load(name, how)
+                report(f"{how} {name}: {self.start_three_times()} refusals")
+                self.assertEqual((self.data / name).exists(), how != "remove", "a start replaced the file")
+                (shutil.copytree if name == "raft" else shutil.copy)(self.image / name, self.data / name)
+                self.assert_starts_with_all_keys()
+
+    def refuse_then_start(self):
+        current = self.data / "rocksdb/CURRENT"
+        moved = current.rename(Path(self.cluster.directory, "CURRENT"))
+        self.assertEqual(self.start_three_times(), 3)
+        moved.rename(current)
+        self.assert_starts_with_all_keys()
+
+    def test_only_an_accepted_start_writes_the_key_ring(self):
+        self.configure("rocksdb")
+        self.cluster.start().wait_healthy()
+        self.write_keys()
+        self.node.stop()
+        key_file = self.enable_encryption()
+        self.refuse_then_start()
+        key = new_key().strip()
+        key_file.write_text(f"{key}\n{key_file.read_text()}")
+        (self.data / "keyring.copy").unlink()
+        self.refuse_then_start()
+        self.assertTrue((self.data / "keyring.copy").exists())
+        key_file.write_text(key)
+        self.assert_starts_with_all_keys()
 
 
 class UnattendedRecovery(StartTest):

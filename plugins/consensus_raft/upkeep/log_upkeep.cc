@@ -9,6 +9,8 @@
 #include "log/lane.h"
 #include "log/log_format.h"
 #include "log/lost_lane.h"
+#include "log/manifest.h"
+#include "log/tail_record.h"
 
 namespace grey::raft {
 namespace {
@@ -34,6 +36,30 @@ std::vector<std::string> names_in(Files* files, const std::string& folder,
   visitor.prefix = prefix;
   (void)files->list(folder.c_str(), &visitor);  // what is not there has no entries
   return std::move(visitor.names);
+}
+
+bool is_missing_or_short(Files* files, const std::string& path, uint64_t expected_size) {
+  File* opened = nullptr;
+  const Status status = files->open(path.c_str(), kFileReadOnly, &opened);
+  if (!status.ok()) return status.code == StatusCode::not_found;
+  uint64_t size = 0;
+  return Ref<File>::adopt(opened)->size(&size).ok() && size < expected_size;
+}
+
+// Reads no segment. Ignores lanes without FORMAT or a manifest, because a start never changes them.
+bool has_incomplete_lane(Files* files) {
+  bool whole = false;
+  const Result<uint32_t> lanes = read_log_format(files, &whole);
+  for (uint32_t lane = 0; lanes.ok() && lane < lanes.value(); ++lane) {
+    const std::string folder = lane_folder(lane);
+    const Result<Manifest> manifest = load_manifest(files, folder);
+    if (!manifest.ok()) continue;
+    if (is_missing_or_short(files, tail_path(folder), kTailFileSize)) return true;
+    for (const SegmentInfo& segment : manifest.value().segments) {
+      if (is_missing_or_short(files, segment_path(folder, segment.file), segment.size)) return true;
+    }
+  }
+  return false;
 }
 
 // A position that no replica of a lost lane can have gone beyond, in a term in which none can have
@@ -100,6 +126,10 @@ Status LogUpkeep::survey(Examiner* examiner, ErrorText* error) {
 }
 
 Status LogUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
+  // Not a user's option: the kernel sets it for its check before a start.
+  if (host_->config()->text("only_if_incomplete") && !has_incomplete_lane(host_->files())) {
+    return ok_status();
+  }
   if (const Status status = survey(examiner, error); !status.ok()) return status;
   tell_of_format(examiner);
   for (const LaneSurvey& lane : lanes_) tell_of_lane(lane, examiner);
