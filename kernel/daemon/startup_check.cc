@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "daemon/plugin_host.h"
+#include "grey/common/startup_check.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/plugin.h"
 #include "grey/maintenance.h"
@@ -71,18 +72,20 @@ struct CheckContext {
   NodeServices& services;
 };
 
-// A temporary instance of a plugin. It has no interfaces if the node does not use that plugin.
+// A temporary instance of the node's plugin of a kind. It has no interfaces unless that plugin
+// supports the check.
 class CheckInstance {
  public:
-  CheckInstance(const CheckContext& node, std::string_view kind, const std::string& name,
-                ConfigValues values = {})
-      : log_(*node.services.log_sink, name) {
+  CheckInstance(const CheckContext& node, std::string_view kind, ConfigValues values = {}) {
     const auto file = std::ranges::find_if(node.plugins, [&](const PluginFile& each) {
-      return kind == each.descriptor.kind && name == each.descriptor.name;
+      return kind == each.descriptor.kind &&
+             (each.descriptor.flags & grey::kSupportsStartupCheck) != 0;
     });
     std::string error;
     const PluginEntry entry = file == node.plugins.end() ? nullptr : load_plugin(*file, &error);
     if (!entry) return;
+    const std::string name = file->descriptor.name;
+    log_ = std::make_unique<NamedLog>(*node.services.log_sink, name);
     const auto& options = node.config.plugins.options;
     const PluginOptions* given = options.contains(name) ? &options.at(name) : nullptr;
     values.merge(values_of(option_specs(file->descriptor), given));
@@ -90,7 +93,6 @@ class CheckInstance {
     plugin_ = create_plugin(entry, host_.get(), &error);
   }
 
-  // For the bundled engines, which have stopped when stop() returns.
   grey::StatusCode start_and_stop(grey::ErrorText* error) const {
     if (!plugin_) return grey::StatusCode::unsupported;
     const grey::Status status = log_if_denied(plugin_->start(error), error);
@@ -114,12 +116,12 @@ class CheckInstance {
   // A missing data key ends the start before the real instance can name the file.
   grey::Status log_if_denied(grey::Status status, const grey::ErrorText* error) const {
     if (status.code == grey::StatusCode::permission_denied) {
-      log_.write(grey::LogLevel::error, grey::view_of(std::string_view(error->text)));
+      log_->write(grey::LogLevel::error, grey::view_of(std::string_view(error->text)));
     }
     return status;
   }
 
-  mutable NamedLog log_;
+  std::unique_ptr<NamedLog> log_;
   std::unique_ptr<CheckHost> host_;
   grey::Ref<grey::Plugin> plugin_;
 };
@@ -136,8 +138,8 @@ bool has_only_copy(const CheckContext& node, const CheckInstance& service) {
 // Recovery would cut the log at a missing file, and putting the file back would no longer help.
 std::string check_log_files(const CheckContext& node) {
   ConfigValues values;
-  values["only_if_incomplete"].text = "true";  // avoids reading a complete log twice
-  const CheckInstance consensus(node, "consensus", "raft", std::move(values));
+  values[grey::kCheckOnlyIfIncomplete].text = "true";  // avoids reading a complete log twice
+  const CheckInstance consensus(node, "consensus", std::move(values));
   const auto log = consensus.query<grey::LogRecord>();
   StartupFindings findings;
   if (!log || !consensus.check(&findings) || log->copies() > 1) return "";
@@ -148,7 +150,7 @@ std::string check_log_files(const CheckContext& node) {
 
 // Whether the log is too short to rebuild an empty engine.
 bool is_engine_irreplaceable(const CheckContext& node, const CheckInstance& service) {
-  const CheckInstance consensus(node, "consensus", "raft");
+  const CheckInstance consensus(node, "consensus");
   const auto log = consensus.query<grey::LogRecord>();
   StartupFindings findings;
   if (!log || !consensus.check(&findings) || log->copies() > 1) return false;
@@ -163,22 +165,20 @@ bool is_engine_irreplaceable(const CheckContext& node, const CheckInstance& serv
 
 }  // namespace
 
-// Only the bundled plugins take part: the SDK promises others that checks never run on a loop.
 std::string check_data_before_start(const Config& config, const std::vector<PluginFile>& plugins,
                                     NodeServices services) {
   if (services.identity->number() == 0) return "";
   services.interface_of = [](const char*) -> grey::Object* { return nullptr; };
   const CheckContext node{config, plugins, services};
-  const CheckInstance service(node, "service", "kv");
+  const CheckInstance service(node, "service");
   StartupFindings findings;
   if (service.check(&findings) && !findings.fatal.empty()) return findings.fatal;
   const bool is_alone = has_only_copy(node, service);
   if (std::string problem = is_alone ? check_log_files(node) : ""; !problem.empty()) return problem;
 
   const std::string& engine = config.storage.engine;
-  if (engine != "rocksdb" && engine != "lmdb") return "";
   grey::ErrorText error = grey::empty_error_text();
-  const grey::StatusCode opened = CheckInstance(node, "storage", engine).start_and_stop(&error);
+  const grey::StatusCode opened = CheckInstance(node, "storage").start_and_stop(&error);
   if (opened == grey::StatusCode::corruption) return "plugin " + engine + ": " + error.text;
   if (opened != grey::StatusCode::not_found || !is_alone) return "";
   if (!is_engine_irreplaceable(node, service)) return "";

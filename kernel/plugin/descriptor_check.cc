@@ -8,6 +8,7 @@
 #include "config/config_keys.h"
 #include "config/name_rule.h"
 #include "grey/common/option_syntax.h"
+#include "grey/common/startup_check.h"
 #include "plugin/preflight.h"
 
 namespace greyd {
@@ -93,7 +94,8 @@ std::string text_problem(const grey::PluginDescriptor& d) {
 }
 
 std::string flags_problem(uint32_t flags, std::string_view kind) {
-  if ((flags & ~(grey::kOwnsThreads | grey::kOwnsIo | kRoleFlags)) != 0) {
+  constexpr uint32_t kOtherFlags = grey::kOwnsThreads | grey::kOwnsIo | grey::kSupportsStartupCheck;
+  if ((flags & ~(kOtherFlags | kRoleFlags)) != 0) {
     return "has a plugin descriptor with unknown flags";
   }
   if ((flags & kTransportFlags) != 0 && kind != "transport") {

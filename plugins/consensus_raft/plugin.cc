@@ -2,11 +2,13 @@
 #include "grey/glue/plugin.h"
 #include "driver/encryption_face.h"
 #include "driver/raft_consensus.h"
+#include "grey/common/startup_check.h"
 #include "grey/version.h"
 #include "upkeep/log_remains.h"
 #include "upkeep/log_upkeep.h"
 
 GREY_PLUGIN_DESCRIPTOR({
+    .flags = grey::kSupportsStartupCheck,
     .name = "raft",
     .version = GREY_RELEASE_VERSION,
     .license = "Apache-2.0",

@@ -1,8 +1,10 @@
+#include "grey/common/startup_check.h"
 #include "grey/version.h"
 #include "service.h"
 
 GREY_PLUGIN_DESCRIPTOR(
-    {.name = "kv",
+    {.flags = grey::kSupportsStartupCheck,
+     .name = "kv",
      .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",
      .summary = "The key-value service: shards, commands, placement, bootstrap",

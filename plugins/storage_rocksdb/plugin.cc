@@ -1,8 +1,9 @@
+#include "grey/common/startup_check.h"
 #include "grey/version.h"
 #include "rocks_storage.h"
 
 GREY_PLUGIN_DESCRIPTOR(
-    {.flags = grey::kOwnsThreads | grey::kOwnsIo,
+    {.flags = grey::kOwnsThreads | grey::kOwnsIo | grey::kSupportsStartupCheck,
      .name = "rocksdb",
      .version = GREY_RELEASE_VERSION,
      .license = "Apache-2.0",

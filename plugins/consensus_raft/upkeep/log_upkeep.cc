@@ -5,6 +5,7 @@
 
 #include "driver/driver_options.h"
 #include "driver/wire.h"
+#include "grey/common/startup_check.h"
 #include "grey/glue/finding.h"
 #include "log/lane.h"
 #include "log/log_format.h"
@@ -126,8 +127,7 @@ Status LogUpkeep::survey(Examiner* examiner, ErrorText* error) {
 }
 
 Status LogUpkeep::check(Examiner* examiner, ErrorText* error) noexcept {
-  // Not a user's option: the kernel sets it for its check before a start.
-  if (host_->config()->text("only_if_incomplete") && !has_incomplete_lane(host_->files())) {
+  if (host_->config()->text(kCheckOnlyIfIncomplete) && !has_incomplete_lane(host_->files())) {
     return ok_status();
   }
   if (const Status status = survey(examiner, error); !status.ok()) return status;
