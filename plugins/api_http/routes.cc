@@ -61,7 +61,7 @@ bool ignores_dry_run(const Route& route, const Call& call) {
   boost::system::error_code failure;
   const boost::json::value parsed = boost::json::parse(body.substr(0, kMaxActionBytes), failure);
   const boost::json::object* fields = parsed.if_object();
-  for (const std::string_view name : {"dry_run", "plan"}) {
+  for (const std::string_view name : {"dry_run", "dry-run", "dryRun", "dryrun", "plan"}) {
     if (!fields && body.find(name) != body.npos) return true;
     const boost::json::value* value = fields ? fields->if_contains(name) : nullptr;
     if (value && !value->is_null() && *value != false) return true;

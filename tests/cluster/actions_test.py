@@ -169,6 +169,12 @@ class Actions(ClusterTest):
                         response = self.request(name, query={field: value})
                         self.assertEqual(response.status, 200 if is_own and in_query and value == "true" else 400)
 
+    def test_a_misspelt_dry_run_is_refused(self):
+        for name in self.changes:
+            for field in ("dry-run", "dryRun", "dryrun"):
+                with self.subTest(name, field=field):
+                    self.assert_refused(self.request(name, {field: True}), "nothing was changed")
+
     def test_routes_for_keys_refuse_a_dry_run(self):
         delete = {"delete": {"key": "key"}}
         for method, target, body in (("DELETE", "/v1/kv/key", {}), ("DELETE", "/v1/kv?prefix=k", {}),

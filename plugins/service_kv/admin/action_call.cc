@@ -10,7 +10,8 @@
 namespace grey::kv {
 namespace {
 
-constexpr std::array<std::string_view, 2> kDryRunFields = {"dry_run", "plan"};
+constexpr std::array<std::string_view, 5> kDryRunFields = {"dry_run", "dry-run", "dryRun", "dryrun",
+                                                           "plan"};
 constexpr size_t kShownFieldNameBytes = 64;
 
 // Actions without arguments were released without reading their body, so clients may send anything.
