@@ -85,7 +85,7 @@ CheckResult check_status(const Documents& documents, const std::vector<CheckResu
   }
   result.findings = status_problems(documents.status.body);
   std::erase_if(result.findings, [&](const Finding& each) { return is_explained(each, others); });
-  // The encryption check reports these. In the status they share an id with other problems.
+  // The encryption check reports these. In the status of 0.4.0 they have no id of their own.
   for (const boost::json::value& node : list_at(documents.encryption.body, "nodes")) {
     const std::string problem = field(node, "key_problem");
     std::erase_if(result.findings, [&](const Finding& each) {

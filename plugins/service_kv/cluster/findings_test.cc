@@ -159,6 +159,7 @@ TEST(FindingsTest, NoticesAreClassifiedByTopic) {
   EXPECT_EQ(problem_with_topic("peers.relay.12"), ProblemCode::relayed);
   EXPECT_EQ(problem_with_topic("restart"), ProblemCode::restart_pending);
   EXPECT_EQ(problem_with_topic("restarter.failed"), ProblemCode::node_other);
+  EXPECT_EQ(problem_with_topic("encryption.keys"), ProblemCode::keys_unavailable);
 }
 
 TEST(FindingsTest, SinceLastsAsLongAsTheProblemIsObserved) {

@@ -151,6 +151,9 @@ constexpr ProblemKind kProblemKinds[] = {
      "Restart the named nodes one at a time, and wait for a healthy cluster in between. To keep "
      "the running settings, revert the file and reload.",
      kOnNode, "systemctl restart greyd", kStopsNode},
+    {ProblemCode::keys_unavailable, "encryption.keys_unavailable", kCritical,
+     "Keep the node running. Make the old or a new master key available, then rotate the keys.",
+     kOnClient, "greyctl encryption rotate"},
 };
 
 constexpr bool has_every_code_in_order() {
@@ -170,6 +173,7 @@ constexpr std::pair<std::string_view, ProblemCode> kProblemTopics[] = {
     {"cluster.wiped", ProblemCode::rejoin_blocked},
     {"config.reload", ProblemCode::config_reload},
     {"config.restart", ProblemCode::config_restart},
+    {"encryption.keys", ProblemCode::keys_unavailable},
     {kInterruptedImportTopic, ProblemCode::import_interrupted},
     {kKeyspacePortTopic, ProblemCode::keyspace_port},
     {"peers.relay.", ProblemCode::relayed},

@@ -53,6 +53,7 @@ enum class ProblemCode {
   quota_exceeded,
   config_reload,
   config_restart,
+  keys_unavailable,
   count,
 };
 
