@@ -146,6 +146,8 @@ void add_plaintext_backups(const Documents& documents, CheckResult* result) {
   double reported_ms = 0;
   bool has_agent = false;
   for (const boost::json::value& report : list_at(documents.status.body, "backups")) {
+    // An agent that cannot open its repository does not know whether that is encrypted.
+    if (field(report, "name").starts_with("agent-fault-")) continue;
     reported_ms = std::max(reported_ms, number_at(report, "updated_ms").value_or(0));
     has_agent = has_agent || number_at(report, "max_age_ms") > 0;
     if (is_true(report, "encrypted")) continue;

@@ -111,7 +111,7 @@ bool RecordFilter::check_default_limits(const ImportRecord& record) {
 
 void RecordFilter::finish() {
   report_.skip(lock_keys_, "of locks or elections, which belong to a contender's lease");
-  report_.skip(keyspace_keys_, "of etcd keyspaces, which only greyctl snapshot restore restores");
+  report_.skip(keyspace_keys_, "of etcd keyspaces, which greyctl etcd keyspace restore restores");
   report_.skip(markers_, "whose only purpose is to reserve a namespace at the source");
   report_.skip(empty_keys_, "that --into would make empty");
   if (renamed_keys_ > 0) {
