@@ -22,7 +22,8 @@ SESSION_WINDOW = 64
 RARE_FIELDS = {"AuditEvent.suppressed", "KeyCount.next", "Keyspace.next", "Lease.owner_base64",
                "RecoveryGroup.last_entry_ms", "RecoveryGroup.missing_entries", "RecoveryGroup.split",
                "RecoveryPlan.splits", "RenamedKeys.next", "NodeEncryption.obstacle", "NodeEncryption.key_problem",
-               "NodeEncryption.pending_master_key"}
+               "NodeEncryption.pending_master_key", "NodeEncryption.key_check_pending",
+               "NodeEncryption.systemd_credentials", "RecoveryGroup.unconfirmed_entries"}
 
 
 def session(serial):

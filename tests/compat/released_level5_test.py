@@ -32,7 +32,7 @@ class DataDirectories(Level5Test, level4_test.DataDirectories):
         self.assertEqual(level5.read_additions(self.cluster), self.facts["additions"])
         owned, = self.facts["cluster"]["backups"]
         refused = self.node.served(self.secrets["agent"], "POST", "/v1/cluster/backups",
-                                   {"name": owned["name"], "repository": "/other"})
+                                   {"name": owned["name"], "repository": "/other", "newest_ms": 1})
         self.assertEqual(refused.status, 403, refused)
         self.assertIn(b"token:root", refused.body)
 
