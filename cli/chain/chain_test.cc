@@ -35,10 +35,11 @@ TEST(ExternalSortTest, IsStableAtAnyMemoryBudget) {
       expected.emplace_back(key, value);
     }
     std::ranges::stable_sort(expected, {}, [](const auto& record) { return record.first; });
-    std::vector<std::pair<std::string, std::string>> sorted;
-    const RecordSource records = sort.finish();
-    while (const auto record = records->next()) sorted.emplace_back(record->key, record->value);
-    EXPECT_TRUE(sorted == expected) << memory_bytes;
+    for (const RecordSource& records : {sort.read(), sort.read(), sort.finish()}) {
+      std::vector<std::pair<std::string, std::string>> sorted;
+      while (const auto record = records->next()) sorted.emplace_back(record->key, record->value);
+      EXPECT_TRUE(sorted == expected) << memory_bytes;
+    }
   }
 }
 
