@@ -116,10 +116,16 @@ HandlerResult BackupRegistry::report(const action::ReportBackup& arguments,
   return PlannedChange{.finish = [this, change](bool) { return write_in_batch(change); }};
 }
 
-HandlerResult BackupRegistry::forget(const action::ForgetBackup& arguments,
-                                     const ActionCall& /*call*/) {
+Async<HandlerResult> BackupRegistry::forget(const action::ForgetBackup& arguments,
+                                            const ActionCall& call) {
   const std::string problem = check_repository_name(arguments.name);
-  if (!problem.empty()) return bad_request(problem);
+  if (!problem.empty()) co_return bad_request(problem);
+  if (is_writing_) {
+    // A report that is still queued would bring the repository back. This query queues behind it.
+    const OwnerQuery barrier{arguments.name, "", [](const std::string&) { return true; }};
+    const std::optional<std::string> owner = co_await find_owner(barrier, call.deadline_ns());
+    if (!owner) co_return nobody_leads("earlier backup reports have not been stored yet");
+  }
   PlannedChange change;
   change.edit = [name = arguments.name](ControlState* state, bool is_retry) -> EditResult {
     const bool had_owner = erase_backup_owner(name, state);
@@ -128,7 +134,7 @@ HandlerResult BackupRegistry::forget(const action::ForgetBackup& arguments,
     return error_document(KvCode::not_found, "no backup repository is named " + name);
   };
   change.finish = [this](bool) { return respond_once_loaded(); };
-  return change;
+  co_return change;
 }
 
 Async<Document> BackupRegistry::respond_once_loaded() {

@@ -61,7 +61,7 @@ class BackupRegistry final : public JobComponent {
   bool is_serving() const { return serving_ && !scope_.stopping(); }
   Document list() const;
   HandlerResult report(const action::ReportBackup& arguments, const ActionCall& call);
-  HandlerResult forget(const action::ForgetBackup& arguments, const ActionCall& call);
+  Async<HandlerResult> forget(const action::ForgetBackup& arguments, const ActionCall& call);
   Async<Document> write_in_batch(Change change);
   Async<Document> respond_once_loaded();
   Async<> load_changes();

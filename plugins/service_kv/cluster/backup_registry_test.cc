@@ -19,6 +19,32 @@ TEST_F(ServiceTest, BackupReportsNeedTheirFeatureLevel) {
   EXPECT_EQ(answer.status, 501U);
 }
 
+TEST_F(ServiceTest, ForgettingARepositoryFollowsItsQueuedReports) {
+  prepare = [](Server& server) {
+    server.node.identity.level = server.node.identity.highest_level = kBackupReportLevel;
+  };
+  make(3);
+  world.run_for(5000);
+  const std::string_view body = R"({"name": "a", "repository": "/b", "newest_ms": 0})";
+  const auto send = [&](const char* action, JsonAnswer* answer) {
+    Server& at = *servers[1];
+    at.kv->act(at.loop(), action, view_of(body), world.now_ns + 5'000'000'000, answer);
+  };
+  JsonAnswer first;
+  send("backups/report", &first);
+  ASSERT_TRUE(world.run_until([&] { return first.calls != 0; }));
+  JsonAnswer queued;
+  JsonAnswer forgotten;
+  send("backups/report", &queued);
+  send("backups/forget", &forgotten);
+  ASSERT_TRUE(world.run_until([&] { return queued.calls != 0 && forgotten.calls != 0; }));
+  EXPECT_EQ(forgotten.status, 200U);
+  JsonAnswer listed;
+  send("backups/list", &listed);
+  ASSERT_TRUE(world.run_until([&] { return listed.calls != 0; }));
+  EXPECT_TRUE(listed.document.at("backups").as_array().empty());
+}
+
 TEST(BackupReportsTest, AnIdenticalReportIsNotWrittenAndOnlyAOneOffErrorExpires) {
   constexpr uint64_t kThreeDaysMs = uint64_t{72} * 3'600'000;
   ControlState state;
