@@ -29,11 +29,16 @@ struct Unsupported : Failure {
   using Failure::Failure;
 };
 
+// No fault of the agent, so it is not reported as one.
+struct NodeStarting : Failure {
+  using Failure::Failure;
+};
+
 uint64_t feature_level_of(Api& api) {
   const boost::json::value version = parse_document(api.get("/v1/version"));
   const boost::json::value* level = member(version, "feature_level");
   if (level == nullptr) return 1;  // Version 0.1.0 does not report it.
-  if (level->is_null()) throw Failure(kFailed, "the node does not know its feature level yet");
+  if (level->is_null()) throw NodeStarting(kFailed, "the node does not know its feature level yet");
   return count_field(version, "feature_level");
 }
 
@@ -84,8 +89,12 @@ class AgentService {
       } catch (const Cancelled&) {
         last_error.clear();
       } catch (const Failure& failure) {
-        faults_.report(failure.what());
-        if (!has_opened || failure.is_denial() || dynamic_cast<const Unsupported*>(&failure)) throw;
+        const bool is_fatal =
+            !has_opened || failure.is_denial() || dynamic_cast<const Unsupported*>(&failure);
+        // A single failure is normal while the cluster elects a leader.
+        const bool persists = !last_error.empty() && !dynamic_cast<const NodeStarting*>(&failure);
+        if (is_fatal || persists) faults_.report(failure.what());
+        if (is_fatal) throw;
         if (std::exchange(last_error, failure.what()) != failure.what()) {
           log_.warning(last_error + "; retrying");
         }

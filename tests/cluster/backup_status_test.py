@@ -45,6 +45,11 @@ class BackupStatus(AccessTest):
         return [each["id"] for each in json.loads(done.stdout)["findings"]
                 if "backup" in each["id"] + str(each["status_id"])]
 
+    def test_clearing_an_agents_fault_twice_leaves_no_entry(self):
+        for error in ("cannot work", "", ""):
+            self.report("agent-fault-1", error=error)
+            self.assertEqual(list(self.listed()), ["agent-fault-1"] if error else [])
+
     def test_an_overdue_repository_is_a_finding_until_it_catches_up(self):
         self.report(newest_ms=hours_ago(3), max_age_ms=2 * HOUR_MS)
         self.assertEqual(self.findings(), ["backup.overdue"])

@@ -111,6 +111,8 @@ BackupReportOutcome store_backup_report(const std::string& name, BackupReport re
     if (report == stored && now_ms < stored.updated_ms + kIdenticalReportPeriodMs) {
       return BackupReportOutcome::unchanged;
     }
+  } else if (is_cleared_agent_fault(name, report)) {
+    return BackupReportOutcome::unchanged;
   } else if (reports.size() >= kMaxBackupRepositories && !evict_backup_report(reports, state)) {
     return BackupReportOutcome::too_many;
   }
