@@ -240,7 +240,7 @@ grey_add_combined_mutant_test(census_counts_nothing "max_leases" --seeds 1002..1
 grey_add_combined_mutant_test(lease_lists_no_keys "keys lack" --seeds 1002..1500)
 grey_add_combined_mutant_test(snapshot_lacks_leases "the wrong leases" --seeds 1002..1500)
 grey_add_combined_mutant_test(lock_ignores_creation_order "out of turn" --seeds 1002..1500)
-grey_add_sim_test(sim_smoke_steps greysim --seeds 1043..1050 --nodes both --target kv --clients combined
+grey_add_sim_test(sim_smoke_steps greysim --seeds 1057..1064 --nodes both --target kv --clients combined
   --require-mark "sim: keyspace: steps:")
 grey_test_needs(sim_smoke_steps api_resp)
 
