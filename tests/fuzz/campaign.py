@@ -45,6 +45,8 @@ PARSERS = {
     "preflight": r"kernel/plugin/(preflight|elf|descriptor)",
     "raft_wire": r"plugins/consensus_raft/(driver/wire|core/message_check)",
     "recovery": r"plugins/service_kv/(recovery/(plan|survey)|backup/restored_file)\.",
+    "repository": r"cli/repository/(credential_cache|envelope|key_file|manifest|object_names|s3_replies|s3_settings"
+                  r"|aws_config|utc_time|web_url)",
     "resp": r"plugins/api_resp/(?!lua/)",
     "resp_bus": r"plugins/api_resp/(bus/bus_message|pubsub/pubsub_query)",
     "seal": r"plugins/membership_swim/seal",
