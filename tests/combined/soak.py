@@ -64,7 +64,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     add_arguments(parser)
     parser.add_argument("--engine", choices=("rocksdb", "lmdb"), required=True)
-    parser.add_argument("--minutes", type=int, default=60, help="default: 60")
+    parser.add_argument("--minutes", type=int, default=50, help="default: 50")
     arguments = parser.parse_args()
     if arguments.minutes < 3:
         parser.error("--minutes must be at least 3")
