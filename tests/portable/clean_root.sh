@@ -3,14 +3,23 @@
 # umask 002 and in a path with spaces. Needs root and debootstrap.
 #   tests/portable/clean_root.sh bookworm|trixie                the quick start, tests/run.sh and --full
 #   tests/portable/clean_root.sh bookworm|trixie --quickstart   only the quick start
-# The root stays in build/roots if a command fails.
+#   tests/portable/clean_root.sh bookworm|trixie --stage N      one of the three, in the root of the stage before
+# The root stays in build/roots if a command fails, and between stages.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-case "$*" in
-  bookworm | trixie) tests="tests/run.sh && tests/run.sh --full" ;;
-  "bookworm --quickstart" | "trixie --quickstart") tests=true ;;
-  *) sed -n '2,6p' tests/portable/clean_root.sh | cut -c3- >&2; exit 2 ;;
+usage() { sed -n '2,7p' tests/portable/clean_root.sh | cut -c3- >&2; exit 2; }
+
+[[ ${1:-} =~ ^(bookworm|trixie)$ ]] || usage
+quickstart="packaging/quickstart.sh; packaging/quickstart.sh clean"
+create=1 remove=1
+case "${*:2}" in
+  "") commands="$quickstart; tests/run.sh; tests/run.sh --full" ;;
+  --quickstart) commands=$quickstart ;;
+  "--stage 1") commands=$quickstart remove=0 ;;
+  "--stage 2") commands=tests/run.sh create=0 remove=0 ;;
+  "--stage 3") commands="tests/run.sh --full" create=0 ;;
+  *) usage ;;
 esac
 suite=$1
 root=$PWD/build/roots/$suite
@@ -29,27 +38,31 @@ in_root() {
     exit' "$root" "$@"
 }
 
-# shellcheck disable=SC2016
-mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Component: main' |
-  grep -m 1 '/debian/$') || mirror=http://deb.debian.org/debian
+create_root() {
+  local mirror
+  # shellcheck disable=SC2016
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' 'Component: main' |
+    grep -m 1 '/debian/$') || mirror=http://deb.debian.org/debian
 
-echo "== a new $suite root"
-rm -rf --one-file-system "$root"
-mkdir -p "$root"
-unshare --mount --propagation private \
-  debootstrap --variant=minbase --include=sudo,ca-certificates "$suite" "$root" "$mirror" >/dev/null
-cp /etc/resolv.conf /etc/hosts "$root/etc/"
-echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/tests"
-echo 'tester ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/tester"
-in_root useradd --create-home tester
-(umask 002 && git clone --quiet --no-hardlinks . "$root$checkout")
-in_root chown -R tester: "$checkout"
+  echo "== a new $suite root"
+  rm -rf --one-file-system "$root"
+  mkdir -p "$root"
+  unshare --mount --propagation private \
+    debootstrap --variant=minbase --include=sudo,ca-certificates "$suite" "$root" "$mirror" >/dev/null
+  cp /etc/resolv.conf /etc/hosts "$root/etc/"
+  echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/tests"
+  echo 'tester ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/tester"
+  in_root useradd --create-home tester
+  (umask 002 && git clone --quiet --no-hardlinks . "$root$checkout")
+  in_root chown -R tester: "$checkout"
+}
+
+[ "$create" = 0 ] || create_root
+[ -d "$root$checkout" ] || { echo "${0##*/}: $root has no checkout; run --stage 1 first" >&2; exit 1; }
 
 # shellcheck disable=SC2016
 in_root runuser -u tester -- bash -ec '
   umask 002
   cd "$0"
-  packaging/quickstart.sh
-  packaging/quickstart.sh clean
-  eval "$1"' "$checkout" "$tests"
-rm -rf --one-file-system "$root"
+  eval "$1"' "$checkout" "$commands"
+[ "$remove" = 0 ] || rm -rf --one-file-system "$root"
