@@ -16,6 +16,7 @@
 namespace grey::etcd {
 
 class CallStats;
+class ListAdmission;
 class LogSyncTimes;
 class MemberDirectory;
 class SharedEvents;
@@ -78,7 +79,9 @@ class Endpoint {
   MemberDirectory* members = nullptr;
   // By loop, and common to all endpoints. Each is used only on its loop.
   std::vector<SharedEvents*> shared_events;
+  std::vector<std::shared_ptr<ListAdmission>> lists;
   std::atomic<uint32_t> snapshots{0};  // that are being sent
+  std::atomic<uint64_t> refused_lists{0};
 
  private:
   std::atomic<uint64_t> cluster_id_{0};

@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "calls/list_admission.h"
 #include "grey/common/keyspace_names.h"
 #include "grey/common/memory_budget.h"
 #include "grey/kv_versioned.h"
@@ -68,6 +69,7 @@ Status EtcdApi::start(ErrorText* error) noexcept {
   memory_ = join_client_memory(host(), kv);
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
     shared_events_.emplace_back(memory_.get(), host()->loop(i));
+    lists_.push_back(std::make_shared<ListAdmission>());
   }
   members_.emplace(host(), addresses);
   for (const auto& [keyspace, address] : addresses) {
@@ -87,6 +89,7 @@ Endpoint* EtcdApi::endpoint_of(const std::string& keyspace, const std::string& a
       query_interface<KvVersioned>(host()->interface_of(KvService::kInterfaceId)).get();
   endpoint->members = &*members_;
   for (SharedEvents& events : shared_events_) endpoint->shared_events.push_back(&events);
+  endpoint->lists = lists_;
   return endpoint.get();
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "calls/kv_request.h"
+#include "calls/list_admission.h"
 #include "grey/common/memory_hold.h"
 #include "grey/kv_watch.h"
 
@@ -20,6 +21,15 @@ using RangeResponse = MessageWriter<Message::range_response>;
 constexpr uint32_t kAttemptsWhileMeasuring = 3;
 constexpr uint32_t kAttemptsWhileSending = 30;
 constexpr uint32_t kMaxRestarts = 3;
+// How long a list waits for its first turn, and for other requests to find its size.
+constexpr uint64_t kMaxAdmissionWaitNs = 5'000'000'000;
+constexpr uint64_t kMaxProbeWaitNs = 1'000'000'000;
+
+// etcd's clients retry a read after UNAVAILABLE, but not after RESOURCE_EXHAUSTED.
+RpcStatus too_many_lists() {
+  return {GrpcCode::unavailable,
+          "too many long lists are in progress on this node; retry, or list in smaller pages"};
+}
 
 uint64_t listed_bytes(const KvVersionedResult& result) {
   constexpr uint64_t kItemOverheadBytes = 64;
@@ -28,6 +38,15 @@ uint64_t listed_bytes(const KvVersionedResult& result) {
     bytes += kItemOverheadBytes + item.key.size + item.value.size;
   }
   return bytes;
+}
+
+ListSize size_from_first_part(const KvVersionedResponse& response, uint64_t limit) {
+  constexpr uint64_t kMaxPageBytes = 8 << 20;
+  const KvVersionedResult& part = *response.results;
+  if (part.more == 0 || part.item_count == limit) return ListSize::one_part;
+  const bool is_page = limit != 0 && limit <= kMaxPageBytes * part.item_count /
+                                                  std::max<uint64_t>(listed_bytes(part), 1);
+  return is_page ? ListSize::page : ListSize::many_parts;
 }
 
 void write_listed(const KvVersionedResult& result, RangeResponse* out) {
@@ -70,6 +89,14 @@ class RangeCall final : public UnaryCall {
   void writable() override { send_parts(); }
   void tick() override {
     if (retry_) std::exchange(retry_, nullptr)();
+    const auto waited_ns = [this] { return setting().loop->now_ns() - waits_since_ns_; };
+    if (waits_for_probe_ && waited_ns() >= kMaxProbeWaitNs) stop_waiting_for_probe();
+    if (!queue_) return;
+    queue_->tick();
+    const uint64_t limit_ns = std::min(kMaxAdmissionWaitNs, setting().timeout_ns / 2);
+    if (is_admitted_ || waited_ns() < limit_ns) return;
+    endpoint().refused_lists.fetch_add(1, std::memory_order_relaxed);
+    finish(too_many_lists());
   }
 
  private:
@@ -81,23 +108,87 @@ class RangeCall final : public UnaryCall {
                                                endpoint().settings.max_txn_ops, &program);
     if (!status.ok()) return finish(status);
     KvVersionedOperation& range = program.operations.front();
-    if (range.end.size != 0) {
-      range.flags |= kKvInParts;
-      range_ = range;
-      start_ = text_of(range.key);
-      end_ = text_of(range.end);
-    }
     consistency_ = program.is_serializable ? local_consistency() : KvConsistency::linearizable;
-    read_first_part(range);
+    if (range.end.size == 0) {
+      return submit({&range, 1}, consistency_,
+                    [this](const KvVersionedResponse& response) { responded(response); });
+    }
+    range.flags |= kKvInParts;
+    range_ = range;
+    start_ = text_of(range.key);
+    end_ = text_of(range.end);
+    lists_ = endpoint().lists[setting().loop->index()];
+    fingerprint_ = ListAdmission::fingerprint(endpoint().keyspace, range);
+    waits_since_ns_ = setting().loop->now_ns();
+    waits_for_probe_ = lists_->size_of(fingerprint_) == ListSize::unknown && !try_probe();
+    if (!waits_for_probe_) start_list();
   }
 
-  void read_first_part(const KvVersionedOperation& range) {
-    submit({&range, 1}, consistency_,
-           [this](const KvVersionedResponse& response) { responded(response); });
+  bool try_probe() {
+    return lists_->try_probe(fingerprint_, [this, alive = weak_from_this()] {
+      if (alive.lock() && waits_for_probe_) stop_waiting_for_probe();
+    });
+  }
+
+  void stop_waiting_for_probe() {
+    waits_for_probe_ = false;
+    start_list();
+  }
+
+  void start_list() {
+    join_queue(lists_->size_of(fingerprint_));
+    read_first_part();
+  }
+
+  void join_queue(ListSize size) {
+    if (queue_ || size < ListSize::page) return;
+    queue_ = lists_->queue_for(size);
+    place_ = queue_->new_list();
+    waits_since_ns_ = setting().loop->now_ns();
+  }
+
+  // The range borrows from members. The turn ends after `done`, which may ask for the next one.
+  void submit_in_turn(const KvVersionedOperation& range, KvConsistency consistency, uint32_t flags,
+                      Responded done) {
+    if (!queue_) return submit({&range, 1}, consistency, std::move(done), flags);
+    auto start = [=, this, done = std::move(done)](const ListQueue::Turn& turn) {
+      is_admitted_ = true;
+      const auto responded = [turn, done](const KvVersionedResponse& response) { done(response); };
+      submit({&range, 1}, consistency, responded, flags);
+    };
+    queue_->wait(setting().loop, place_, setting().load->memory.get(), std::move(start));
+  }
+
+  void read_first_part() {
+    measured_ = unsent_ = {start_};
+    is_reading_first_ = true;
+    submit_in_turn(range_from(unsent_), consistency_, 0,
+                   [this](const KvVersionedResponse& response) {
+                     record_size(response);
+                     responded(response);
+                   });
+  }
+
+  // After a failure, the requests that wait for the size must try for themselves.
+  void record_size(const KvVersionedResponse& response) {
+    is_reading_first_ = false;
+    if (response.code != KvCode::ok) {
+      return lists_->record(fingerprint_,
+                            std::max(lists_->size_of(fingerprint_), ListSize::one_part));
+    }
+    const ListSize size = size_from_first_part(response, range_.limit);
+    join_queue(size);
+    lists_->record(fingerprint_, size);
+  }
+
+  void abandoned(const KvVersionedResponse& response) override {
+    if (is_reading_first_) record_size(response);
   }
 
   void closed() override {
     retry_ = nullptr;
+    waits_for_probe_ = false;
+    if (queue_) queue_->cancel(place_);
     drop_kept();
   }
 
@@ -137,7 +228,6 @@ class RangeCall final : public UnaryCall {
     }
     message_bytes_ = kept_.front().size();
     kept_memory_.open(setting().load->memory.get());
-    measured_ = unsent_ = {start_};
     measure(*response.results);
     const bool has_filters = (range_.min_mod_revision | range_.max_mod_revision |
                               range_.min_create_revision | range_.max_create_revision) != 0;
@@ -164,12 +254,12 @@ class RangeCall final : public UnaryCall {
       } else if (code == static_cast<KvCode>(kKvCompacted) && range_.number <= 0 && !is_sending_ &&
                  restarts_++ < kMaxRestarts) {
         drop_kept();
-        read_first_part(range_from({start_}));
+        read_first_part();
       } else {
         fail(response);
       }
     };
-    submit({&range, 1}, KvConsistency::stale, responded, kKvContinuesRead);
+    submit_in_turn(range, KvConsistency::stale, kKvContinuesRead, responded);
   }
 
   void count_range() {
@@ -205,7 +295,9 @@ class RangeCall final : public UnaryCall {
   }
 
   void measure_rest() {
-    const bool needs_more = !channel()->is_json() || unsent_.items == measured_.items;
+    // A refusal is possible only before the response begins.
+    const bool needs_more =
+        !is_admitted_ || !channel()->is_json() || unsent_.items == measured_.items;
     if (measured_.has_ended || !needs_more) {
       channel()->begin_parts(message_bytes_ + encode_tail(measured_).size());
       is_sending_ = true;
@@ -266,6 +358,14 @@ class RangeCall final : public UnaryCall {
   std::optional<uint64_t> filtered_count_;
   std::function<void()> retry_;
   uint32_t restarts_ = 0;
+  std::shared_ptr<ListAdmission> lists_;
+  uint64_t fingerprint_ = 0;
+  ListQueue* queue_ = nullptr;  // once it is known to have several parts
+  uint64_t place_ = 0;          // in that queue
+  uint64_t waits_since_ns_ = 0;
+  bool waits_for_probe_ = false;
+  bool is_admitted_ = false;  // it has had a turn
+  bool is_reading_first_ = false;
   bool is_sending_ = false;
   bool is_reading_ = false;
 };

@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 
+#include "calls/list_admission.h"
 #include "testing/session_fixture.h"
 
 namespace grey::etcd {
@@ -92,6 +93,139 @@ TEST_F(LongListTest, AFailureInTheMiddleLeavesNoValidResponse) {
   EXPECT_EQ(call.take_protobuf().size(), 0U);
   EXPECT_NE(call.grpc_message.find("compacted"), std::string::npos);
   EXPECT_EQ(json.reset_code, NGHTTP2_INTERNAL_ERROR);
+}
+
+// Each list has 20 parts, and is larger than a stream's window and backlog.
+class ConcurrentListsTest : public SessionFixture {
+ protected:
+  using Calls = std::vector<Http2Call*>;
+  static constexpr size_t kTurns = ListQueue::kMaxTurns;
+
+  ConcurrentListsTest() {
+    for (int i = 10; i < 50; ++i) service.listed_keys.push_back("key" + std::to_string(i));
+    service.range_value.assign(10 * kKiB, 'v');
+    holds_service = true;
+  }
+
+  Calls start_lists(Http2Client* client, size_t count, const char* request = kFromAToZ) {
+    Calls calls;
+    while (calls.size() < count) calls.push_back(&client->call("KV/Range", request));
+    settle();
+    return calls;
+  }
+  // In order of arrival.
+  void serve_reads(size_t count) {
+    for (; count != 0 && !service.requests.empty(); --count) {
+      service.respond();
+      settle();
+    }
+  }
+  // The service remains busy with the admitted lists.
+  void serve_slowly(uint64_t seconds) {
+    for (; seconds != 0; --seconds) {
+      serve_reads(service.requests.size());
+      pass_ms(1000);
+    }
+  }
+  static size_t count_with(const Calls& calls, GrpcCode code) {
+    return std::ranges::count(calls, static_cast<int>(code), &Http2Call::grpc_status);
+  }
+};
+
+TEST_F(ConcurrentListsTest, TheOldestFinishFirstAndAShortBurstIsServedWhole) {
+  const Calls calls = start_lists(&grpc, 100);
+  serve_reads(30 * kTurns);
+  EXPECT_GE(count_with(calls, GrpcCode::ok), kTurns);
+  serve_reads(SIZE_MAX);
+  EXPECT_EQ(count_with(calls, GrpcCode::ok), calls.size());
+}
+
+TEST_F(ConcurrentListsTest, ThoseThatWaitTooLongAreRefusedAndTheAdmittedFinish) {
+  const Calls calls = start_lists(&grpc, 100);
+  serve_slowly(5);
+  const size_t refused = count_with(calls, GrpcCode::unavailable);
+  EXPECT_GE(refused, calls.size() - 2 * kTurns);
+  EXPECT_TRUE(calls.back()->grpc_message.starts_with("too many long lists"));
+  serve_reads(SIZE_MAX);
+  EXPECT_GE(count_with(calls, GrpcCode::ok), kTurns);
+  EXPECT_EQ(count_with(calls, GrpcCode::ok) + refused, calls.size());
+}
+
+TEST_F(ConcurrentListsTest, AJsonListIsRefusedBeforeItsResponseBegins) {
+  start_lists(&grpc, kTurns);
+  serve_reads(2 * kTurns);
+  occupy(40 * kMiB);  // so that it cannot keep its first part
+  Http2Call& json = grpc.call("/v3/kv/range", R"({"key":"Yg==","range_end":"eg=="})");
+  settle();
+  serve_slowly(6);
+  EXPECT_EQ(json.http_status, 503U);
+}
+
+TEST_F(ConcurrentListsTest, GetsShortListsAndPagesDoNotWait) {
+  start_lists(&grpc, 100);
+  serve_reads(2 * kTurns);
+  for (const char* request : {kKeyA, R"({"key":"YQ==","range_end":"eg==","limit":2})",
+                              R"({"key":"YQ==","range_end":"eg==","limit":6})"}) {
+    const Calls calls = start_lists(&grpc, 20, request);
+    while (service.requests.size() > kTurns) service.respond(kTurns);
+    settle();
+    EXPECT_EQ(count_with(calls, GrpcCode::ok), calls.size()) << request;
+  }
+}
+
+TEST_F(ConcurrentListsTest, OneConnectionCannotTakeAllTurns) {
+  start_lists(&grpc, 100);
+  serve_reads(2 * kTurns);
+  const Calls other = start_lists(&connect<Http2Client>(), 1);
+  serve_reads(22 * kTurns);
+  EXPECT_EQ(other[0]->grpc_status, 0);
+}
+
+TEST_F(ConcurrentListsTest, CancelledListsReadNothingMore) {
+  const Calls calls = start_lists(&grpc, 100);
+  serve_reads(2 * kTurns);
+  for (Http2Call* call : calls) call->reset();
+  settle();
+  serve_reads(kTurns);
+  EXPECT_EQ(service.requests.size(), 0U);
+  start_lists(&grpc, 100);
+  EXPECT_EQ(service.requests.size(), kTurns);
+}
+
+TEST_F(ConcurrentListsTest, ADisconnectOrAnErrorEndsATurn) {
+  start_lists(&grpc, 100);
+  serve_reads(2 * kTurns);
+  grpc.disconnect();
+  const Calls calls = start_lists(&connect<Http2Client>(), 3 * kTurns);
+  for (size_t i = 0; i < 2 * kTurns; ++i) service.respond(0, KvCode::internal);
+  EXPECT_EQ(service.requests.size(), kTurns);
+  serve_reads(SIZE_MAX);
+  EXPECT_EQ(count_with(calls, GrpcCode::ok), 2 * kTurns);
+}
+
+TEST_F(ConcurrentListsTest, StalledReadersHoldNoTurns) {
+  for (Http2Call* call : start_lists(&grpc, 2 * kTurns)) call->stall();
+  serve_reads(SIZE_MAX);
+  start_lists(&connect<Http2Client>(), 100);
+  EXPECT_EQ(service.requests.size(), kTurns);
+}
+
+TEST_F(ConcurrentListsTest, AReadThatHangsLosesItsTurn) {
+  start_lists(&grpc, kTurns);
+  serve_reads(kTurns);
+  const Calls later = start_lists(&grpc, 1);
+  EXPECT_EQ(service.requests.size(), kTurns);
+  pass_ms(3200);
+  while (service.requests.size() > kTurns) service.respond(kTurns);
+  settle();
+  EXPECT_EQ(later[0]->grpc_status, 0);
+}
+
+TEST_F(ConcurrentListsTest, RequestsWaitOnlyBrieflyForOthersToFindTheirSize) {
+  start_lists(&grpc, 20);
+  EXPECT_EQ(service.requests.size(), ListAdmission::kMaxProbes);
+  pass_ms(2100);
+  EXPECT_EQ(service.requests.size(), 20U);
 }
 
 using LargeJsonTest = SessionFixture;

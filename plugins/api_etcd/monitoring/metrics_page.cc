@@ -188,6 +188,9 @@ Page metrics_page(Endpoint* endpoint, const KvKeyspaceReport& report, uint64_t n
                        endpoint->log_sync_times->get(endpoint->host->metrics_hub(), now_ns));
   }
   add_call_series(endpoint->stats->total(), &families);
+  families.counter("grey_etcd_refused_lists_total",
+                   "Lists refused because too many long ones were in progress.",
+                   endpoint->refused_lists.load(std::memory_order_relaxed));
   return {200, "text/plain; version=0.0.4; charset=utf-8", families.text()};
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "calls/list_admission.h"
 #include "http/session.h"
 
 namespace grey::etcd {
@@ -61,6 +62,7 @@ TestServer::TestServer(uint64_t memory_bytes, const Settings& settings)
   endpoint_.access = service.access();
   endpoint_.service = &service;
   endpoint_.shared_events = {&shared_events_};
+  endpoint_.lists = {std::make_shared<ListAdmission>()};
   (void)server_.listen("grpc", "", nullptr);
 }
 
