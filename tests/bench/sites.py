@@ -11,7 +11,7 @@ both ways. Clients stand at every site and talk to a node there. For each round 
              all nodes call the cluster healthy again when the sites are joined
   lost link  only the link between two sites is cut
 
-Needs root and what tests/faults needs; docs/testing.md says what."""
+Needs root and what tests/faults needs; tests/faults/README.md says what."""
 import argparse
 import collections
 import os

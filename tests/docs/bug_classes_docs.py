@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The table of other systems' mistakes in docs/testing.md: every row B1 to B40 is there and names a
+"""The table of other systems' mistakes in tests/raft-bug-classes.md: every row B1 to B40 is there and names a
 test that exists, or says why there is none yet.
 
     bug_classes_docs.py CTEST BUILD_DIR
@@ -81,7 +81,7 @@ def self_test():
 
 def main():
     ctest, build_dir = sys.argv[1:]
-    with open(os.path.join(ROOT, "docs", "testing.md"), encoding="utf-8") as file:
+    with open(os.path.join(ROOT, "tests", "raft-bug-classes.md"), encoding="utf-8") as file:
         document = file.read()
     known = tests_in_sources(ROOT) | tests_of_ctest(ctest, build_dir)
     problems = self_test() + list(problems_of(document, known))

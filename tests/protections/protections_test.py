@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Crosses every data operation of every client API with every protection; see docs/testing.md.
+"""Crosses every data operation of every client API with every protection; see README.md.
 
 The *_table.py files declare what each operation does, and the *_checks.py files derive their expectations from that.
 To run one protection, name its class: protections_test.py Quota"""

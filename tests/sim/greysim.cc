@@ -1,4 +1,4 @@
-// Simulates whole clusters: see docs/testing.md.
+// Simulates whole clusters: see README.md.
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
