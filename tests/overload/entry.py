@@ -49,8 +49,8 @@ class Entry:
     variants: int = 1
     needs: tuple[Dataset, ...] = ()
     destroys: bool = False  # the datasets must be stored again afterwards
-    error: str | None = None  # a pattern for the non-retryable error that the request must get
-    tolerated: str | None = None  # a pattern for non-retryable errors that it may get
+    error: str | None = None  # a pattern for the non-retryable error of a request that can never succeed
+    tolerated: str | None = None  # a pattern for other non-retryable errors that it may get; they are not progress
     then: Callable[[], Parts] | None = None  # Redis commands for another client, while these no longer read
     change: Callable[[Writer], object] | None = None  # what another client writes once these watch
     events: int = 0  # how often each connection must then receive EVENT_MARKER

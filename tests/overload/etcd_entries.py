@@ -31,8 +31,8 @@ DESCEND, BY_MOD, BY_VALUE = 2, 3, 4
 GREATER, NOT_EQUAL, VALUE = 1, 3, 3
 SMALL_LEASE, LONG_LEASE, REVOKED_LEASE, LOCK_LEASE = 1, 2, 3, 4
 
-TOO_LARGE = "^3 .*(exceed|too large|too many|more than|at most|limit)"
-NO_LEASE = "lease not found"
+TOO_LARGE = "^3 the request covers too many keys or bytes"
+NO_LEASE = "^5 etcdserver: requested lease not found"
 WRITE = {"request_put": {"key": "written/0"}}
 
 
@@ -202,17 +202,17 @@ def transaction_entries() -> list[Entry]:
         txn("small keys and a put", write_and_read(first("small/", VISITED_KEYS - 10)), 64, SMALL),
         txn("too many large ranges", nested([{"request_range": prefix("large/")}] * MOST_OPERATIONS), 4, LARGE,
             error=TOO_LARGE),
-        txn("most counts", nested(counts), 1, SMALL, tolerated=TOO_LARGE),
+        txn("most counts", nested(counts), 1, SMALL),
         *both("KV/Txn", "most puts", most_puts, 4),
         txn("ignore_value on large values", {"success": rewrites}, 4, LARGE),
-        txn("compares on large values", {"compare": value_compares(BRANCH_OPERATIONS)}, 8, LARGE, tolerated=TOO_LARGE),
+        txn("compares on large values", {"compare": value_compares(BRANCH_OPERATIONS)}, 8, LARGE),
         txn("compares on large values and a put", {"compare": value_compares(WRITABLE_VALUES), "success": [WRITE]}, 64,
             LARGE),
         txn("compares on small keys and a put",
             {"compare": [{**first("small/", VISITED_KEYS - 10), "result": GREATER, "version": 0}], "success": [WRITE]},
             PIPELINE, SMALL),
         as_json("KV/Txn", "most values", lambda _: b'{"success":[' + b"{}," * (REQUEST_BYTES // 2 - 10) + b"{}]}",
-                error=TOO_LARGE),
+                error="^3 etcdserver: request is too large"),
     ]
 
 
@@ -242,7 +242,8 @@ def compaction_entries(writer: Callable[[], Writer]) -> list[Entry]:
                 dataset.store(writer())
             return {"revision": writer().revision(), "physical": True}
 
-        return grpc("KV/Compact", form, request, depth=16, tolerated="has been compacted", linger_s=5)
+        return grpc("KV/Compact", form, request, depth=16, linger_s=5,
+                    tolerated="^11 etcdserver: mvcc: required revision has been compacted")
 
     return [
         compact("history of large values", stored("history/", 4, value_bytes=ETCD_VALUE_BYTES), 12),
@@ -265,7 +266,8 @@ def watch_entries() -> list[Entry]:
                   connections=50, **idle),
         streaming("Watch/Watch", "long keys on one stream", long_ranges(50), 50, variants=16),
         streaming("Watch/Watch", "long keys on many streams", long_ranges(1), 1, depth=200, variants=200),
-        streaming("Watch/Watch", "most watches", short_keys, 5000, variants=4, tolerated="too many watches"),
+        streaming("Watch/Watch", "most watches", short_keys, 5000, variants=4,
+                  tolerated="^1 this node has too many watches"),
         streaming("Watch/Watch", "unread progress responses",
                   lambda _: [{"create_request": {"key": "idle/0"}}, *[{"progress_request": {}}] * 1000], 1, depth=16),
     ]
@@ -292,7 +294,7 @@ def lease_entries() -> list[Entry]:
     ]
 
 
-def lock_entries() -> list[Entry]:
+def lock_entries(writer: Callable[[], Writer]) -> list[Entry]:
     lock, election = "v3lockpb.Lock/", "v3electionpb.Election/"
 
     def campaign(number: int) -> Object:
@@ -301,6 +303,10 @@ def lock_entries() -> list[Entry]:
     def leader(_: int) -> Object:
         return {"leader": {"key": "proclaimed".ljust(ETCD_KEY_BYTES, "k"), "lease": LOCK_LEASE}}
 
+    def proclaim(_: int) -> Object:
+        won = writer().etcd(election + "Campaign", name=b"won".ljust(ETCD_KEY_BYTES - 20, b"k"), lease=LOCK_LEASE)
+        return {"leader": {name: won["leader"][name] for name in ("key", "rev", "lease")}, "value": large_value()}
+
     def long_name(number: int) -> Object:
         return {"name": (b"free/%d/" % number).ljust(ETCD_KEY_BYTES - 20, b"k"), "lease": LOCK_LEASE}
 
@@ -308,14 +314,13 @@ def lock_entries() -> list[Entry]:
         # Without a lease, each call gets one of its own, and so a key of its own.
         Entry(lock + "Lock", "waiting candidates", Grpc(lock + "Lock", 0),
               lambda _: [request_bytes(lock + "Lock", {"name": b"held"})], depth=STREAMS - 1, connections=8,
-              needs=(HELD,), linger_s=3, tolerated="too many"),
+              needs=(HELD,), linger_s=3),
         grpc(lock + "Lock", "long names", long_name, depth=32, variants=32, needs=(HELD,)),
         grpc(lock + "Lock", "too many candidates", lambda _: {"name": b"small", "lease": LOCK_LEASE}, depth=64,
              needs=(SMALL, HELD), error=TOO_LARGE),
         grpc(lock + "Unlock", "long keys", lambda _: {"key": "k" * ETCD_KEY_BYTES}, depth=PIPELINE),
         *both(election + "Campaign", "large values", campaign, 16, variants=8, needs=(HELD,)),
-        grpc(election + "Proclaim", "large values", lambda _: {**leader(0), "value": large_value()}, depth=16,
-             needs=(HELD,), tolerated="not leader"),
+        grpc(election + "Proclaim", "large values", proclaim, depth=16, needs=(HELD,)),
         grpc(election + "Resign", "long keys", leader, depth=PIPELINE),
         grpc(election + "Leader", "large values", lambda _: {"name": b"large"}, depth=16, needs=(LARGE,)),
         grpc(election + "Leader", "small keys", lambda _: {"name": b"small"}, depth=16, needs=(SMALL,)),
@@ -331,13 +336,14 @@ def other_entries() -> list[Entry]:
         *(grpc(method, "constant cost", lambda _: {}, depth=STREAMS)
           for method in ("Cluster/MemberList", "Maintenance/Status", "Maintenance/Alarm", "Maintenance/Defragment",
                          "Auth/AuthStatus")),
-        *(grpc("Maintenance/Snapshot", form, lambda _: {}, depth=64, needs=(LARGE, LEASES), read_delay_s=delay_s,
-               tolerated="too many requests") for form, delay_s in (("large values", 0), ("unread", UNREAD_S))),
+        *(grpc("Maintenance/Snapshot", form, lambda _: {}, depth=64, needs=(LARGE, LEASES), read_delay_s=delay_s)
+          for form, delay_s in (("large values", 0), ("unread", UNREAD_S))),
         grpc("Auth/Authenticate", "long password", lambda _: {"name": "user", "password": large_value()}, depth=16,
-             error="authentication is not enabled"),
+             error="^9 etcdserver: authentication is not enabled"),
     ]
 
 
 def etcd_entries(writer: Callable[[], Writer]) -> list[Entry]:
     return (put_entries() + range_entries(writer) + transaction_entries() + delete_entries() +
-            compaction_entries(writer) + watch_entries() + lease_entries() + lock_entries() + other_entries())
+            compaction_entries(writer) + watch_entries() + lease_entries() + lock_entries(writer) +
+            other_entries())

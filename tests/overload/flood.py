@@ -9,7 +9,7 @@ import re
 import selectors
 import socket
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 Parts = list[bytes]  # a request in pieces, so that connections can share the large ones
@@ -39,6 +39,7 @@ class Protocol:
     error_pattern: re.Pattern[bytes]
     retryable_pattern: re.Pattern[bytes]
     event_marker: bytes = EVENT_MARKER
+    counts_parts: bool = False  # each part is a request of its own
 
     def connect(self, port: int, parts: Parts, depth: int) -> Connection:
         return PipelineConnection(port, self, parts, depth)
@@ -63,11 +64,17 @@ GATEWAY = Protocol("etcd", b"GET /version HTTP/1.1\r\n\r\n", b'"etcdcluster"', b
 
 @dataclasses.dataclass
 class Outcomes:
-    served: int = 0  # counted when a connection has received all of its responses
+    served: int = 0  # requests, or watchers that have all their events
     unfinished: int = 0  # connections
     received_bytes: int = 0
     events: int = 0
     errors: collections.Counter[Error] = dataclasses.field(default_factory=collections.Counter)
+
+
+def positions(data: bytes, marker: bytes) -> Iterator[int]:
+    position = -1
+    while (position := data.find(marker, position + 1)) >= 0:
+        yield position
 
 
 class MarkerCount:
@@ -113,19 +120,27 @@ class Connection(abc.ABC):
 
 
 class PipelineConnection(Connection):
+    """Sends the protocol's last request also after 1, 2, 4, ... requests. Its response shows that those have ended."""
+
     def __init__(self, port: int, protocol: Protocol, parts: Parts, depth: int) -> None:
         super().__init__()
         self.socket = socket.create_connection(("127.0.0.1", port), PATIENCE_S)
         self.socket.setblocking(False)
         self._protocol = protocol
-        self._depth = depth
-        self._unsent = collections.deque(memoryview(part) for part in (*parts * depth, protocol.last_request) if part)
+        requests = ([[part] for part in parts] if protocol.counts_parts else [parts]) * depth
+        ends = [*(1 << power for power in range((len(requests) - 1).bit_length())), len(requests)]
+        groups = [requests[start:end] for start, end in zip([0, *ends], ends)]
+        self._groups = collections.deque(map(len, groups))  # the sizes of the unfinished ones
+        self._unsent = collections.deque(memoryview(part) for group in groups
+                                         for request in (*group, [protocol.last_request]) for part in request if part)
+        self._served = 0
+        self._group_errors = 0
         self._event_count = MarkerCount(protocol.event_marker)
         self._tail = b"\n"  # a marker can span two reads
 
     @property
     def served(self) -> int:
-        return max(0, self._depth - self.errors.total()) if self.complete else 0
+        return self._served
 
     def interest(self) -> int:
         return (selectors.EVENT_READ if self.reading else 0) | (selectors.EVENT_WRITE if self._unsent else 0)
@@ -161,14 +176,18 @@ class PipelineConnection(Connection):
         self.received_bytes += len(chunk)
         self.events += self._event_count.add(chunk)
         data, end = self._tail + chunk, 0
-        position = data.find(self._protocol.error_marker)
-        while position >= 0:
-            if error := self._protocol.error_at(data, position):
+        for position, is_error in sorted([*((at, True) for at in positions(data, self._protocol.error_marker)),
+                                          *((at, False) for at in positions(data, self._protocol.last_response))]):
+            if is_error and (error := self._protocol.error_at(data, position)):
                 self.errors[error] += 1
+                self._group_errors += 1
                 end = position + 1
-            position = data.find(self._protocol.error_marker, position + 1)
+            elif not is_error and self._groups:
+                self._served += max(0, self._groups.popleft() - self._group_errors)
+                self._group_errors = 0
+                end = position + 1
         self._tail = data[max(end, len(data) - ERROR_BYTES):]
-        self.complete = self.complete or self._protocol.last_response in data
+        self.complete = not self._groups
 
 
 class Flood:
@@ -178,18 +197,23 @@ class Flood:
     def __init__(self, connections: Sequence[Connection]) -> None:
         self._connections = connections
 
-    def run(self, limit_s: float = PATIENCE_S, read_delay_s: float = READ_DELAY_S) -> Outcomes:
-        """Waits beyond `limit_s` for a first response, so that a slow machine still does the work."""
-        outcomes = self._read(lambda each: each.complete, lambda each: each.received_bytes > 0, limit_s, read_delay_s)
+    def run(self, limit_s: float = PATIENCE_S, read_delay_s: float = READ_DELAY_S,
+            has_progress: Callable[[Connection], bool] = lambda each: each.served > 0) -> Outcomes:
+        """Waits beyond `limit_s` until some connection has progress, so that a slow machine still does the work."""
+        outcomes = self._read(lambda each: each.complete, has_progress, limit_s, read_delay_s)
         outcomes.served = sum(connection.served for connection in self._connections)
         return outcomes
 
     def follow(self, events: int, limit_s: float, read_delay_s: float = READ_DELAY_S) -> Outcomes:
         """Lets watchers read again after run(). Each is served once it has `events`."""
-        outcomes = self._read(lambda each: each.events >= events or bool(each.errors), lambda each: each.events > 0,
-                              limit_s, read_delay_s)
+        outcomes = self._read(lambda each: each.events >= events or bool(each.errors),
+                              lambda each: each.events >= events, limit_s, read_delay_s)
         outcomes.served = sum(connection.events >= events for connection in self._connections)
         return outcomes
+
+    def one_watcher(self) -> Flood:
+        """The first connection whose watches have started, if there is one."""
+        return Flood([each for each in self._connections if each.complete and not each.errors][:1])
 
     def _read(self, is_done: Callable[[Connection], bool], has_begun: Callable[[Connection], bool], limit_s: float,
               read_delay_s: float) -> Outcomes:

@@ -106,8 +106,10 @@ class GrpcConnection(Connection):
         fields = grpc_client.decode("WatchResponse", message) if stream.method == "Watch/Watch" else {}
         if fields.get("canceled"):
             self.errors[error_of(grpc_client.CANCELLED, fields.get("cancel_reason", "compacted"))] += 1
+        elif fields.get("created"):
+            self._served += 1
         if stream.responses == self._protocol.responses:
-            self._finish(stream, not fields.get("canceled"))
+            self._finish(stream, stream.method != "Watch/Watch")  # its watches count instead
 
     def _ended(self, stream: grpc_client.Stream) -> None:
         if self._client.closed:

@@ -1,5 +1,6 @@
 """The most expensive permitted forms of the data routes."""
 import dataclasses
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -14,11 +15,16 @@ EXEMPT_TAGS = {"node", "cluster", "administration", "recovery", "access"}
 # A watch is the last request of its connection.
 WATCH_SYNCED = dataclasses.replace(HTTP, last_request=b"", last_response=b'"synced":true')
 WATCH_STARTED = dataclasses.replace(HTTP, last_request=b"", last_response=b'"token":')
+# The response to a HEAD has no body that could name its error.
+HEAD = dataclasses.replace(HTTP, error_marker=b"HTTP/1.1 ", error_pattern=re.compile(rb"(HTTP)/1.1 ([45]\d\d) "),
+                           retryable_pattern=re.compile(rb" (429|503) "))
 
 CHAIN = "/v1/snapshot/chains/" + "c" * 32
 
-TOO_LARGE = "^too_large "
-NOT_FOUND = "^not_found "
+BATCH_RESPONSE = "^too_large this value would make the response exceed"
+TXN_RESPONSE = "^too_large the transaction was applied, but this value does not fit"
+NO_KEY = "^not_found no such key$"
+NO_LEASE = r"^not_found lease \w+ has expired, was revoked or never existed"
 UNAVAILABLE = "^busy the transaction was applied"
 
 
@@ -58,13 +64,14 @@ def key_entries() -> list[Entry]:
     return [
         on_key("GET", "large values", large_key, {"timeout": "30s"}, depth=PIPELINE, needs=(LARGE,)),
         on_key("GET", "stale", large_key, {"consistency": "stale"}, depth=PIPELINE, needs=(LARGE,)),
-        on_key("HEAD", "HEAD of large values", large_key, {"timeout": "30s"}, depth=PIPELINE, needs=(LARGE,)),
+        on_key("HEAD", "HEAD of large values", large_key, {"timeout": "30s"}, depth=PIPELINE, needs=(LARGE,),
+               protocol=HEAD),
         on_key("PUT", "large values", lambda number: long_key(number, "written/"), {"ttl": "1h", "timeout": "30s"},
                depth=16),
         on_key("DELETE", "large values", scratch_key, {}, depth=PIPELINE, needs=(SCRATCH,), destroys=True,
-               tolerated=NOT_FOUND),
+               tolerated=NO_KEY),
         route("GET /v1/kv/{key}", "long key", lambda _: http("GET", "/v1/kv/" + "\x01" * KEY_BYTES), depth=PIPELINE,
-              error=NOT_FOUND),
+              error=NO_KEY),
         route("PUT /v1/kv/{key}", "small values", lambda number: http("PUT", f"/v1/kv/written/{number}", text(16_000)),
               depth=4 * PIPELINE, variants=SHARDS),
     ]
@@ -100,14 +107,14 @@ def batch_entries() -> list[Entry]:
         return post("/v1/batch", form, lambda: {"ops": operations()}, **fields)
 
     return [
-        batch("large gets", lambda: gets(large_keys(BATCH_OPERATIONS)), needs=(LARGE,), error=TOO_LARGE),
-        batch("escaped gets", lambda: gets(["escaped"] * BATCH_OPERATIONS), needs=(ESCAPED,), error=TOO_LARGE),
+        batch("large gets", lambda: gets(large_keys(BATCH_OPERATIONS)), needs=(LARGE,), error=BATCH_RESPONSE),
+        batch("escaped gets", lambda: gets(["escaped"] * BATCH_OPERATIONS), needs=(ESCAPED,), error=BATCH_RESPONSE),
         batch("small gets", lambda: gets([small_key(number) for number in range(BATCH_OPERATIONS)]), depth=8,
               needs=(SMALL,)),
         batch("large puts", lambda: puts(2), depth=4),
         batch("small puts", lambda: puts(BATCH_OPERATIONS, ttl="1h"), depth=4),
         post("/v1/batch", "most JSON values", lambda: b'{"ops":[' + b"0," * (FILL_BYTES // 2) + b"0]}",
-             error="^(too_large|bad_request) "),
+             error="^too_large the batch exceeds the limit of 10000 operations"),
     ]
 
 
@@ -124,11 +131,11 @@ def transaction_entries() -> list[Entry]:
     conditions = [{"key": key, "value": "x"} for key in large_keys(TXN_OPERATIONS)]
     return [
         txn("large gets", lambda: gets(large_keys(1)), depth=16, needs=(LARGE,)),
-        txn("escaped gets", lambda: gets(["escaped"]), depth=4, needs=(ESCAPED,), error=TOO_LARGE),
-        txn("too many large gets", lambda: gets(large_keys(TXN_OPERATIONS)), needs=(LARGE,), error=TOO_LARGE,
+        txn("escaped gets", lambda: gets(["escaped"]), depth=4, needs=(ESCAPED,), error=TXN_RESPONSE),
+        txn("too many large gets", lambda: gets(large_keys(TXN_OPERATIONS)), needs=(LARGE,), error=TXN_RESPONSE,
             tolerated=UNAVAILABLE),
         txn("large gets and a put", lambda: gets(large_keys(16) * 2) + write, needs=(LARGE,),
-            tolerated=f"{TOO_LARGE}|{UNAVAILABLE}"),
+            error=f"{TXN_RESPONSE}|{UNAVAILABLE}"),
         txn("large puts", lambda: puts(2), depth=4),
         txn("small puts", lambda: puts(TXN_OPERATIONS), depth=4),
         txn("rewrites", lambda: [{"touch": {"key": scratch_key(number), "ttl": "1d"}} for number in range(2)],
@@ -136,13 +143,14 @@ def transaction_entries() -> list[Entry]:
         route("POST /v1/txn", "large rewrites after small ones", small_then_large_rewrites, variants=SHARDS,
               needs=(LARGE,)),
         txn("too many rewrites", lambda: [{"append": {"key": scratch_key(number), "value": ""}}
-                                          for number in range(TXN_OPERATIONS)], needs=(SCRATCH,), error=TOO_LARGE),
+                                          for number in range(TXN_OPERATIONS)], needs=(SCRATCH,),
+            error="^too_large the value exceeds the size limit, which shrinks"),
         post("/v1/txn", "conditions on large values", lambda: {"if": conditions}, needs=(LARGE,)),
         post("/v1/txn", "large conditions",
              lambda: {"if": [{"key": scratch_key(number), "value": text(VALUE_BYTES - 4096).decode()}
                              for number in (0, SCRATCH_KEYS - 1)]}, depth=4, needs=(SCRATCH,)),
         post("/v1/txn", "most JSON values", lambda: b'{"then":[' + b"{}," * (FILL_BYTES // 3) + b"{}]}",
-             error="^(too_large|bad_request) "),
+             error="^too_large the transaction exceeds 1024 conditions"),
     ]
 
 
@@ -170,7 +178,7 @@ def lease_entries(leased: Callable[[int], str]) -> list[Entry]:
         query("GET /v1/leases", "all shards", {}, depth=8),
         route("GET /v1/lease-keys/{id}", "many keys",
               lambda _: http("GET", f"/v1/lease-keys/{leased(BATCH_OPERATIONS)}"), depth=8),
-        on_lease("DELETE", "many keys", BATCH_OPERATIONS, tolerated=NOT_FOUND),
+        on_lease("DELETE", "many keys", BATCH_OPERATIONS, tolerated=NO_LEASE),
         route("PUT /v1/kv/{key}", "leased large values",
               lambda number: http("PUT", f"/v1/kv/written/{number}", text(), lease=leased(0), timeout="30s"),
               depth=8, variants=SCRATCH_KEYS),

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Sends each data route, Redis command and etcd method in its most expensive permitted form; see docs/testing.md.
+"""Sends each data route, Redis command and etcd method in its most expensive permitted form; see README.md.
 
 Without arguments, it checks that every route, command and method has an entry, and runs a sample."""
 import argparse
 import collections
 import re
 import sys
+import zlib
 
 from entry import Entry
 from etcd_entries import etcd_entries, etcd_methods
@@ -19,8 +20,10 @@ from resp_client import RespClient
 
 SAMPLE = ("GET /v1/kv/{key}: stale", "POST /v1/txn: too many large gets", "EVAL: large reply", "MULTI: left open",
           "Watch/Watch: fan-out of a large value", "Watch/Watch: long keys on one stream",
-          "KV/Txn: unread 60 kB results")
-SAMPLE_SECONDS = 3
+          "KV/Txn: unread 60 kB results", "KV/Range: small keys")
+# The sample also runs these with one connection.
+SAMPLE_ALONE = ("POST /v1/txn: too many large gets", "MULTI: left open", "Watch/Watch: fan-out of a large value")
+SAMPLE_SECONDS = 2
 LONG_SECONDS = 8
 LONG_WATCHDOG_S = 6 * 3600
 
@@ -55,6 +58,23 @@ def print_result(result: Result, verbose: bool) -> None:
         print(f"    FAILED: {problem}", flush=True)
 
 
+def parse_part(text: str) -> tuple[int, int]:
+    match = re.fullmatch(r"(\d+)/(\d+)", text)
+    if not match or not 1 <= int(match[1]) <= int(match[2]):
+        raise argparse.ArgumentTypeError(f"expected K/N with K from 1 to N, not {text!r}")
+    return int(match[1]), int(match[2])
+
+
+def part_of(entries: list[Entry], part: int, parts: int) -> list[Entry]:
+    """An entry's part depends only on its name, so adding entries moves no other."""
+    return [entry for entry in entries if zlib.crc32(entry.name.encode()) % parts == part - 1]
+
+
+def all_entries(testbed: Testbed) -> list[Entry]:
+    return (http_entries(testbed.leased) + redis_entries() + fanout_entries(testbed.writer) +
+            etcd_entries(testbed.writer))
+
+
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     add_arguments(parser)
@@ -62,6 +82,8 @@ def parse_arguments() -> argparse.Namespace:
     selection.add_argument("--long", action="store_true", help="run every entry")
     selection.add_argument("--only", type=re.compile, metavar="PATTERN", help="run the entries whose names match")
     selection.add_argument("--list", action="store_true", help="print the names of all entries")
+    parser.add_argument("--part", type=parse_part, default=(1, 1), metavar="K/N",
+                        help="only the Kth of N stable parts of the entries, with K from 1")
     parser.add_argument("--connections", type=int, nargs="+", metavar="N", help="(1, and 200 for most entries)")
     parser.add_argument("--seconds", type=float, help=f"duration of a run with several connections ({LONG_SECONDS})")
     parser.add_argument("--nodes", type=int, choices=(1, 3), default=3, help="1 is faster, but forwards nothing (3)")
@@ -73,23 +95,24 @@ def parse_arguments() -> argparse.Namespace:
 def main() -> int:
     options = parse_arguments()
     testbed = Testbed(options.nodes, options.loops)
-    entries = (http_entries(testbed.leased) + redis_entries() + fanout_entries(testbed.writer) +
-               etcd_entries(testbed.writer))
+    entries = all_entries(testbed)
+    part = part_of(entries, *options.part)
     if options.list:
-        print("\n".join(entry.name for entry in entries))
+        print("\n".join(entry.name for entry in part))
         return 0
     sample = not (options.long or options.only)
-    selected = [entry for entry in entries if options.long or
+    selected = [entry for entry in part if options.long or
                 (entry.name in SAMPLE if sample else options.only.search(entry.name))]
     if not selected:
-        sys.exit("no entry matches --only; --list prints the names")
+        sys.exit("no entry matches --only and --part; --list prints the names")
     seconds = options.seconds or (SAMPLE_SECONDS if sample else LONG_SECONDS)
     set_up(options, WATCHDOG_S if sample else LONG_WATCHDOG_S)
     try:
         problems = completeness_problems(testbed.nodes[0], entries)
         print_row("entry", "conns", "before", "peak MiB", "terms", "seconds", "small s", "read MiB", "outcomes")
         for entry in selected:
-            for connections in options.connections or (1, entry.connections):
+            alone = () if sample and entry.name not in SAMPLE_ALONE else (1,)
+            for connections in options.connections or (*alone, entry.connections):
                 result = testbed.run(entry, connections, seconds)
                 print_result(result, options.verbose)
                 problems += [f"{entry.name}, {connections} connections: {problem}" for problem in result.problems]

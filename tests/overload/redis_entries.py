@@ -16,9 +16,13 @@ LAST_BIT = 8 * VALUE_BYTES - 1
 YEAR_2100 = 4_102_444_800
 WORD_OVERHEAD = 64  # counts against limits.batch
 SLOW_PATTERN = "long*" + "a?" * 124 + "b*"  # almost matches at every position of a long key
-TOO_LARGE = r"^ERR (?!Protocol|.*time limit).*(exceed|too large|too many|more than|at most|limit)"
+LARGE_RESPONSE = r"^ERR the response exceeds \d+ bytes"
+LARGE_READ = "^ERR the values that the command reads exceed limits.batch"
+MANY_KEYS = "^ERR result exceeds 100000 keys"
+MUCH_WORK = "^ERR a script or transaction may copy or scan at most"
 SCRIPT_TIMEOUT = "^ERR the script exceeded its time limit"  # any script can get it on a busy machine
-NO_STATE_MEMORY = r"^(EXECABORT|ERR .*memory)"
+ABORTED = "^EXECABORT Transaction discarded because of previous errors"  # after a TRYAGAIN for a queued command
+NO_SUBSCRIPTION_MEMORY = "^ERR too many subscriptions: the node has no memory"
 
 # In MULTI a PING would be queued. WATCH gets a reply at once, and keeps the queue.
 IN_MULTI = dataclasses.replace(REDIS, last_request=b"".join(command("WATCH", "k")), last_response=b"inside MULTI",
@@ -43,6 +47,15 @@ def redis(name: str, form: str, words: Callable[[int], Words], **fields: Any) ->
 def sequence(name: str, form: str, steps: Callable[[int], Iterable[Words]], **fields: Any) -> Entry:
     """Several commands that count as one request."""
     return Entry(name, form, REDIS, lambda number: commands(command(*words) for words in steps(number)), **fields)
+
+
+def series(name: str, form: str, steps: Callable[[int], Iterable[Words]], setup: Words = (), **fields: Any) -> Entry:
+    """Commands that each count as a request. `setup` is sent as a part of the first."""
+    def request(number: int) -> Parts:
+        first, *others = (b"".join(command(*words)) for words in steps(number))
+        return [b"".join(command(*setup) if setup else ()) + first, *others]
+
+    return Entry(name, form, dataclasses.replace(REDIS, counts_parts=True), request, **fields)
 
 
 def multi(name: str, form: str, steps: Callable[[int], Iterable[Words]], **fields: Any) -> Entry:
@@ -83,15 +96,16 @@ def string_entries() -> list[Entry]:
         redis("SET", "small values", lambda number: [f"written/{number}", text(16_000)], depth=1024, variants=SHARDS),
         redis("SET", "compared values", lambda number: [scratch_key(number), text(), "IFEQ", text(VALUE_BYTES - 4096)],
               depth=4, variants=SCRATCH_KEYS, needs=(SCRATCH,)),
-        redis("APPEND", "too large", lambda _: [scratch_key(0), text()], needs=(SCRATCH,), error=TOO_LARGE),
-        *(read(name, *words, depth=16, error="^ERR value is not") for name, *words in
+        redis("APPEND", "too large", lambda _: [scratch_key(0), text()], needs=(SCRATCH,),
+              error="^ERR string exceeds maximum allowed size"),
+        *(read(name, *words, depth=16, error="^ERR value is not (an integer|a valid float)") for name, *words in
           (["INCR"], ["DECR"], ["INCRBY", "1"], ["DECRBY", "1"], ["INCRBYFLOAT", "1.5"])),
         redis("MGET", "large values", lambda number: [large_key(number)], depth=PIPELINE, variants=SHARDS,
               needs=(LARGE,)),
         redis("MGET", "too many large values", lambda _: [large_key(number) for number in range(TXN_OPERATIONS)],
-              needs=(LARGE,), error=TOO_LARGE),
+              needs=(LARGE,), error=LARGE_RESPONSE),
         redis("MGET", "too many large values, key by key", lambda _: [large_key(number) for number in range(2000)],
-              needs=(LARGE,), error=TOO_LARGE),
+              needs=(LARGE,), error=LARGE_RESPONSE),
         redis("MGET", "most keys in one transaction", lambda _: [small_key(number) for number in range(TXN_OPERATIONS)],
               depth=8, needs=(SMALL,)),
         redis("MGET", "most keys", lambda _: [small_key(number) for number in most(64)], needs=(SMALL,)),
@@ -104,24 +118,23 @@ def string_entries() -> list[Entry]:
 def bit_entries() -> list[Entry]:
     def in_multi(name: str, words: Callable[[int], Words], **fields: Any) -> Entry:
         return multi(name, "in MULTI", lambda _: ([name, *words(number)] for number in range(1000)),
-                     needs=(SCRATCH,), **fields)
+                     needs=(SCRATCH,), tolerated=ABORTED, **fields)
 
     key = scratch_key(0)
-    unfit = f"{TOO_LARGE}|{NO_STATE_MEMORY}"
     return [
         read("GETBIT", LAST_BIT), read("BITCOUNT", 1, -2, "BIT"), change("SETBIT", LAST_BIT, 1),
-        sequence("BITPOS", "only zeros", lambda _: [["SETBIT", "zeros", LAST_BIT, 0], *[["BITPOS", "zeros", 1]] * 64]),
+        series("BITPOS", "only zeros", lambda _: [["BITPOS", "zeros", 1]] * 64, ["SETBIT", "zeros", LAST_BIT, 0]),
         redis("BITOP", "large values", lambda number: ["XOR", f"written/{number}", *[large_key(number)] * 500],
-              variants=SHARDS, needs=(LARGE,), tolerated=TOO_LARGE),
+              variants=SHARDS, needs=(LARGE,)),
         redis("BITOP", "too many large values", lambda _: ["OR", "written/0", *map(large_key, range(SHARDS))],
-              needs=(LARGE,), error=TOO_LARGE),
+              needs=(LARGE,), error=LARGE_READ),
         redis("BITFIELD", "most fields", lambda _: [key, *repeated("INCRBY", "i64", LAST_BIT - 64, 1)],
               needs=(SCRATCH,), destroys=True),
         redis("BITFIELD_RO", "most fields", lambda _: [key, *repeated("GET", "i64", 1)], needs=(SCRATCH,)),
-        in_multi("GETBIT", lambda number: [key, number], tolerated=NO_STATE_MEMORY),
-        in_multi("BITCOUNT", lambda _: [key], tolerated=unfit),
-        in_multi("SETBIT", lambda number: [key, number * 997, 1], destroys=True, tolerated=unfit),
-        in_multi("BITOP", lambda _: ["XOR", "written/0", key, key], tolerated=unfit),
+        in_multi("GETBIT", lambda number: [key, number]),
+        in_multi("BITCOUNT", lambda _: [key], error=MUCH_WORK),
+        in_multi("SETBIT", lambda number: [key, number * 997, 1], destroys=True),
+        in_multi("BITOP", lambda _: ["XOR", "written/0", key, key], error=MUCH_WORK),
     ]
 
 
@@ -155,9 +168,9 @@ def database_entries() -> list[Entry]:
     return [
         redis("KEYS", "most keys", lambda _: ["small/*"], depth=4, needs=(SMALL,)),
         redis("KEYS", "long keys", lambda _: ["long/0[0-4]*"], needs=(LONG,)),
-        redis("KEYS", "too many long keys", lambda _: ["long/*"], needs=(LONG,), error=TOO_LARGE),
+        redis("KEYS", "too many long keys", lambda _: ["long/*"], needs=(LONG,), error=MANY_KEYS),
         redis("KEYS", "slow pattern", lambda _: [SLOW_PATTERN], needs=(LONG,)),
-        redis("KEYS", "too many keys", lambda _: ["*"], needs=(SMALL, SCRATCH), error=TOO_LARGE),
+        redis("KEYS", "too many keys", lambda _: ["*"], needs=(SMALL, SCRATCH), error=MANY_KEYS),
         redis("SCAN", "long keys", lambda _: [0, "MATCH", "long/*", "COUNT", 1_000_000], depth=16, needs=(LONG,)),
         redis("SCAN", "slow pattern", lambda _: [0, "MATCH", SLOW_PATTERN, "COUNT", 1_000_000],
               depth=4, needs=(LONG,)),
@@ -179,19 +192,18 @@ def transaction_entries() -> list[Entry]:
         return [["WATCH", long_key(number)] for number in range(250)]  # each counts twice against limits.batch
 
     return [
-        dataclasses.replace(sequence("MULTI", "left open", lambda number: [["MULTI"], *queued(number)],
-                                     tolerated=NO_STATE_MEMORY), protocol=IN_MULTI),
-        sequence("DISCARD", "full queue", lambda number: [["MULTI"], *queued(number), ["DISCARD"]],
-                 tolerated=NO_STATE_MEMORY),
-        multi("EXEC", "most writes", queued, tolerated=NO_STATE_MEMORY),
+        dataclasses.replace(sequence("MULTI", "left open", lambda number: [["MULTI"], *queued(number)]),
+                            protocol=IN_MULTI),
+        sequence("DISCARD", "full queue", lambda number: [["MULTI"], *queued(number), ["DISCARD"]]),
+        multi("EXEC", "most writes", queued, tolerated=ABORTED),
         multi("EXEC", "too many large reads", lambda _: (["GET", large_key(number)] for number in range(1024)),
-              needs=(LARGE,), error=TOO_LARGE, tolerated=NO_STATE_MEMORY),
+              needs=(LARGE,), error=LARGE_RESPONSE, tolerated=ABORTED),
         multi("EXEC", "large reads and a write",
               lambda _: [*(["GET", large_key(number % 16)] for number in range(32)), ["SET", "written/0", 1]],
-              needs=(LARGE,), tolerated=f"{TOO_LARGE}|^UNCERTAIN transaction applied"),
-        sequence("WATCH", "long keys", watched, tolerated=NO_STATE_MEMORY),
+              needs=(LARGE,), error=f"{LARGE_RESPONSE}|^UNCERTAIN transaction applied", tolerated=ABORTED),
+        series("WATCH", "long keys", watched),
         redis("WATCH", "large values", lambda _: [large_key(number) for number in range(512)], needs=(LARGE,)),
-        sequence("UNWATCH", "long keys", lambda number: [*watched(number), ["UNWATCH"]], tolerated=NO_STATE_MEMORY),
+        series("UNWATCH", "long keys", lambda number: [*watched(number), ["UNWATCH"]]),
     ]
 
 
@@ -207,9 +219,8 @@ def script_entries() -> list[Entry]:
 
     def loaded(name: str) -> Entry:
         digest = hashlib.sha1(get.encode()).hexdigest()
-        return sequence(name, "large values", lambda number: [["SCRIPT", "LOAD", get],
-                                                              *[[name, digest, *large(number)]] * 16],
-                        variants=SHARDS, needs=(LARGE,), tolerated=SCRIPT_TIMEOUT)
+        return series(name, "large values", lambda number: [[name, digest, *large(number)]] * 16,
+                      ["SCRIPT", "LOAD", get], variants=SHARDS, needs=(LARGE,), tolerated=SCRIPT_TIMEOUT)
 
     get = "return redis.call('get', KEYS[1])"
     fill = f"local s, t = {lua_string(1000)}, {{}} for i = 1, %d do t[i] = s .. i end return #t"
@@ -220,21 +231,21 @@ def script_entries() -> list[Entry]:
               tolerated=SCRIPT_TIMEOUT, **reading),
         loaded("EVALSHA"), loaded("EVALSHA_RO"),
         script("too many large values", "for _, key in ipairs(KEYS) do redis.call('get', key) end",
-               lambda _: [SHARDS, *map(large_key, range(SHARDS))], needs=(LARGE,), error=TOO_LARGE),
+               lambda _: [SHARDS, *map(large_key, range(SHARDS))], needs=(LARGE,), error=LARGE_READ),
         script("large writes", f"for _, key in ipairs(KEYS) do redis.call('set', key, {lua_string(8000)}) end",
                lambda number: [2, f"written/{number}", f"written/{number + SHARDS}"], depth=4, variants=SHARDS),
         script("large reply", f"return {lua_string(16_000)}", depth=16),
         script("reply too large", f"local s, t = {lua_string(8000)}, {{}} for i = 1, 1000 do t[i] = s end return t",
-               error=TOO_LARGE),
+               error="^ERR script reply exceeds the limit"),
         script("large heap", fill % 40, depth=2),
-        script("heap too large", fill % 1000, error="^ERR .*memory"),
+        script("heap too large", fill % 1000, error="^ERR script exceeds the memory limit"),
         script("endless", "while true do end", error=SCRIPT_TIMEOUT),
         script("most arguments", "return #ARGV", lambda _: [0, *repeated("")]),
         script("JSON", "return #cjson.encode(cjson.decode(ARGV[1]))", lambda _: [0, b"[" + b"1," * 300_000 + b"1]"]),
         script("most messages", "local s = string.rep('x', 16000) for i = 1, 1024 do redis.call('publish', 'c', s) end",
                depth=4),
-        sequence("SCRIPT", "full cache", lambda _: (["SCRIPT", "LOAD", f"return {number} --".ljust(256 << 10, "x")]
-                                                    for number in range(300))),
+        series("SCRIPT", "full cache", lambda _: (["SCRIPT", "LOAD", f"return {number} --".ljust(256 << 10, "x")]
+                                                  for number in range(300))),
         redis("SCRIPT", "most digests", lambda _: ["EXISTS", *["0" * 40] * TXN_OPERATIONS], depth=PIPELINE),
     ]
 
@@ -250,13 +261,13 @@ def pubsub_entries() -> list[Entry]:
     def publish(channel: str, size: int, count: int) -> Callable[[], Parts]:
         return lambda: command("PUBLISH", channel, text(size)) * count
 
-    state: dict[str, Any] = {"tolerated": NO_STATE_MEMORY}
+    state: dict[str, Any] = {"tolerated": NO_SUBSCRIPTION_MEMORY}
     return [
         redis("PUBLISH", "large messages", lambda _: ["c", text(FILL_BYTES)], depth=8),
-        sequence("SUBSCRIBE", "most channels", channels, variants=4, **state),
+        series("SUBSCRIBE", "most channels", channels, variants=4, **state),
         redis("SUBSCRIBE", "unread large messages", lambda _: ["c"], then=publish("c", FILL_BYTES, 4)),
         redis("SUBSCRIBE", "unread small messages", lambda _: ["c"], then=publish("c", 4000, 8000)),
-        sequence("UNSUBSCRIBE", "most channels", lambda number: [*channels(number), ["UNSUBSCRIBE"]], **state),
+        series("UNSUBSCRIBE", "most channels", lambda number: [*channels(number), ["UNSUBSCRIBE"]], **state),
         sequence("PSUBSCRIBE", "slow patterns", patterns, then=publish("a" * 1024, 1, 1000), **state),
         redis("PSUBSCRIBE", "overlapping patterns", lambda _: ["c" * length + "*" for length in range(1, 256)],
               then=publish("c" * 256, FILL_BYTES, 2), **state),
@@ -267,8 +278,8 @@ def pubsub_entries() -> list[Entry]:
         sequence("PUNSUBSCRIBE", "most patterns",
                  lambda _: [["PSUBSCRIBE", *(f"{number}:".ljust(255, "p") + "*" for number in range(4000))],
                             ["PUNSUBSCRIBE"]], **state),
-        sequence("PUBSUB", "most channels", lambda number: [["HELLO", 3], *channels(number),
-                                                            *[["PUBSUB", "CHANNELS", "*c*"]] * 4], **state),
+        series("PUBSUB", "most channels", lambda number: [*channels(number), *[["PUBSUB", "CHANNELS", "*c*"]] * 4],
+               ["HELLO", 3], **state),
         redis("PUBSUB", "most names", lambda _: ["NUMSUB", *(f"{number:01024}" for number in range(10_000))]),
     ]
 
@@ -278,12 +289,12 @@ def connection_entries() -> list[Entry]:
         redis("PING", "large message", lambda _: [text(FILL_BYTES)], depth=4),
         redis("ECHO", "large message", lambda _: [text(FILL_BYTES)], depth=4),
         redis("AUTH", "large password", lambda _: ["default", text(FILL_BYTES)], depth=4),
-        redis("HELLO", "large name", lambda _: [3, "SETNAME", text(FILL_BYTES)], tolerated="^ERR .*name"),
-        sequence("CLIENT", "long names", lambda _: [["CLIENT", "SETNAME", text(256)],
-                                                    *[["CLIENT", "LIST"]] * PIPELINE]),
-        redis("CLIENT", "large attribute", lambda _: ["SETINFO", "LIB-NAME", text(FILL_BYTES)], tolerated="^ERR "),
-        redis("COMMAND", "most names", lambda _: ["INFO", *repeated("get")], tolerated=TOO_LARGE),
-        redis("CONFIG", "most patterns", lambda _: ["GET", *repeated("*?*?*x")], tolerated=TOO_LARGE),
+        redis("HELLO", "large name", lambda _: [3, "SETNAME", text(FILL_BYTES)], error="^ERR Client names cannot"),
+        series("CLIENT", "long names", lambda _: [["CLIENT", "LIST"]] * PIPELINE, ["CLIENT", "SETNAME", text(256)]),
+        redis("CLIENT", "large attribute", lambda _: ["SETINFO", "LIB-NAME", text(FILL_BYTES)],
+              error="^ERR lib-name cannot exceed 256 bytes"),
+        redis("COMMAND", "most names", lambda _: ["INFO", *repeated("get")]),
+        redis("CONFIG", "most patterns", lambda _: ["GET", *repeated("*?*?*x")], error="^ERR CONFIG GET takes at most"),
         # The log quotes arguments, and a negative number is not an error.
         Entry("SLOWLOG", "all entries", dataclasses.replace(REDIS, error_pattern=re.compile(rb"\n-([A-Z][^\r]*)\r")),
               lambda _: command("SLOWLOG", "GET", -1), depth=1000),

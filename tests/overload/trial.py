@@ -9,7 +9,8 @@ import time
 from typing import Any, cast
 
 from entry import SHARDS, Dataset, Entry
-from flood import CLOSED, PATIENCE_S, READ_DELAY_S, REDIS, Flood, Outcomes, Parts
+from flood import PATIENCE_S, REDIS, Flood, Outcomes, Parts
+from verdict import drive, outcome_problems
 from writer import Writer
 from access_fixture import AccessNode, RedisError
 from etcd_fixture import EtcdCluster
@@ -22,7 +23,6 @@ MEMORY = "256MiB"
 MAX_PEAK_MIB = 512
 IDLE_CLIENT_BYTES = 1 << 20
 IDLE_WITHIN_S = 90
-WATCHES_START_WITHIN_S = 20
 PROBES = ("probe", "probe{default}")  # the second is in the shard of the etcd keyspace
 
 
@@ -81,32 +81,6 @@ class Result:
     small_client_s: float = 0
     released: bool = False  # the closed connections' memory
     problems: list[str] = dataclasses.field(default_factory=list)
-
-
-def outcome_problems(entry: Entry, connections: int, outcomes: Outcomes) -> list[str]:
-    """Any request may be refused temporarily among many connections. A single connection must get its result.
-
-    Watchers that do not read while memory is short may all be disconnected."""
-    def matches(pattern: str | None) -> set[str]:
-        return {text for text in permanent if pattern and re.search(pattern, text)}
-
-    permanent = {error.text for error in outcomes.errors if not error.retryable}
-    expected, tolerated = matches(entry.error), matches(entry.tolerated)
-    problems = [f"unexpected error: {text}" for text in sorted(permanent - expected - tolerated)[:3]]
-    if entry.error and outcomes.served:
-        problems.append(f"{outcomes.served} requests succeeded instead of failing with {entry.error!r}")
-    if not outcomes.received_bytes:
-        problems.append("no connection got a response")
-    elif entry.events and not outcomes.events and not (connections > 1 and outcomes.errors[CLOSED] == connections):
-        problems.append("no watcher got an event")
-    elif connections == 1:
-        if outcomes.unfinished or (CLOSED in outcomes.errors and not expected):
-            problems.append("the connection did not get all responses")
-        elif entry.error and not expected:
-            problems.append(f"no non-retryable error matches {entry.error!r}")
-        elif not (outcomes.served or expected or tolerated):
-            problems.append("no request succeeded")
-    return problems
 
 
 def memory_mib(node: AccessNode, field: str) -> int:
@@ -217,15 +191,9 @@ class Testbed:
     def _flood(self, result: Result, pipelines: list[Parts], limit_s: float) -> None:
         entry = result.entry
         port = self.ports[entry.protocol.api]
-        read_delay_s = entry.read_delay_s if result.connections > 1 else READ_DELAY_S
         with Flood([entry.protocol.connect(port, parts, entry.depth) for parts in pipelines]) as flood:
-            if entry.events:
-                flood.run(max(limit_s, WATCHES_START_WITHIN_S), read_delay_s=0)
-                if entry.change:
-                    entry.change(self.writer())
-                result.outcomes = flood.follow(entry.events, read_delay_s + limit_s, read_delay_s)
-            else:
-                result.outcomes = flood.run(read_delay_s + limit_s, read_delay_s)
+            result.outcomes = drive(flood, entry, result.connections, limit_s,
+                                    lambda: entry.change and entry.change(self.writer()))
             if entry.then:
                 with Flood([REDIS.connect(self.ports["redis"], entry.then(), 1)]) as other:
                     if not (outcomes := other.run(read_delay_s=0)).served:
