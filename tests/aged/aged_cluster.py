@@ -61,7 +61,7 @@ class AgedCluster(Cluster):
         def write(writer: int) -> None:
             with self.nodes[writer % len(self.nodes)].client() as client:
                 for number in range(self.keys + writer, self.keys + KEYS_PER_FILL, WRITERS):
-                    wait_until(lambda: client.put(key_of(number), value_of(number)).status == 200, 60, "a write")
+                    client.put_retrying(key_of(number), value_of(number))
 
         self.wait_healthy(60)
         on_each(range(WRITERS), write)

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from certificates import ClientTls
-from harness import Answer, Client, Cluster, ClusterTest, Node, Ports, Settings, Unanswered, wait_until
+from harness import TEMPORARY_STATUSES, Answer, Client, Cluster, ClusterTest, Node, Ports, Settings, Unanswered, retry
 
 PATIENCE_S = 60
 WRONG_SECRET = "grey_" + "0123456789abcdef" * 4
@@ -110,16 +110,15 @@ class AccessNode(Node):
         """The first response that is not a temporary failure."""
         last: Any = None
 
-        def attempt() -> bool:
+        def attempt() -> Unanswered | Answer | None:
             nonlocal last
             try:
                 last = self.call(secret, method, target, body)
             except Unanswered as error:
-                last = error
-                return False
-            return last.status not in (429, 503, 504)
+                return error
+            return last if last.status in TEMPORARY_STATUSES else None
 
-        wait_until(attempt, PATIENCE_S, lambda: f"{method} {target} on {self.id}: {last}", 0.05)
+        retry(attempt, f"{method} {target} on {self.id}", PATIENCE_S)
         return last
 
     def metrics(self) -> str:

@@ -77,7 +77,7 @@ class Actions(ClusterTest):
         cls.table = json.loads(subprocess.check_output([os.path.join(Settings.build_dir, "bin/grey_action_table")]))
         cls.changes = {name: action for name, action in cls.table.items() if action["method"] != "GET"}
         cls.cluster = AccessCluster(3)
-        cls.addClassCleanup(cls.cluster.close)
+        cls.addClassCleanup(lambda: cls.cluster.close(keep=cls.failed or Settings.keep))
         cls.cluster.start().wait_healthy(PATIENCE_S)
         cls.openapi = cls.cluster.administer("GET", "/v1/openapi.json")
         cls.create_objects()

@@ -346,7 +346,7 @@ plugins:
     def test_three_bootstrap_peers_are_refused(self):
         cluster = self.assemble(3).start()
         first = cluster.nodes[0]
-        self.assertEqual(first.process.wait(60), 1)
+        self.assertEqual([node.wait_exit() for node in cluster.nodes], [1, 1, 1])
         self.assertRegex(first.log(), "requested shutdown: .* supports only one node: .*cluster.bootstrap_peers")
         for node in cluster.nodes:
             self.assertEqual(list(pathlib.Path(node.data_dir).glob("my_consensus/*.log")), [])

@@ -173,7 +173,7 @@ class Backups(ClusterTest):
                 self.assertEqual(done.returncode, 65, done)
                 self.assertIn("restore again", done.stderr + done.stdout)
             node.start()
-            self.assertNotEqual(node.process.wait(60), 0, "it started on half of the data")
+            self.assertNotEqual(node.wait_exit(), 0, "it started on half of the data")
         spare = self.make_cluster(count=1, replace=ONE_COPY).nodes[0]  # interrupted in its first write
         os.makedirs(spare.data_dir)
         open(os.path.join(spare.data_dir, "FORMAT.restoring.tmp"), "wb").close()
@@ -183,7 +183,6 @@ class Backups(ClusterTest):
                        "-o", "json")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("restored this node's replicas", json.loads(done.stdout)["summary"])
-        node.process = None
         node.cluster.start().wait_healthy()
         self.assertEqual(check_kept(load.expected(), node.cluster.nodes, "on"), [])
 

@@ -297,7 +297,7 @@ class HealthyClusterTest(ConsoleTest):
 class SingleNodeTest(ConsoleTest):
     def test_a_cluster_that_has_not_formed(self):
         cluster = browser.ConsoleCluster()
-        self.addCleanup(cluster.close)
+        self.own(cluster)
         node = cluster.nodes[0].start()
         self.browser.wait(lambda: node.state() == "unavailable", "the node responds")
         self.browser.open(node)

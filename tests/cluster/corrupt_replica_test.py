@@ -141,7 +141,7 @@ class CorruptReplica(ClusterTest):
         cluster.start()
         wait_until(lambda: second.state() == "degraded" and "repair" in first.log(), 30, "the report")
         self.check_listing(second)
-        first.kill()
+        self.assertEqual(first.wait_exit(), 65)
         status, output = greyctl(first, "repair", "--config", first.config_file)
         self.assertEqual(status, 0, output)
         first.start()

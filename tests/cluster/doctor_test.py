@@ -152,8 +152,7 @@ class SingleNode(DoctorTest):
         with open(os.path.join(self.cluster.directory, "dev.log"), "wb") as log:
             process = start_process([Settings.greyd(), "--dev", "--port-offset", str(offset), "--data-dir",
                                      os.path.join(self.cluster.directory, "dev")], log)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        self.keep_running(process, log.name)
         node = Endpoint("dev", "127.0.0.1", 8080 + offset)
         wait_until(lambda: self.greyctl("doctor", node=node).returncode == 0, PATIENCE_S,
                    lambda: self.greyctl("doctor", node=node))

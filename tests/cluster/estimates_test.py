@@ -21,7 +21,7 @@ class Estimates(ClusterTest):
         with node.client() as client:
             # Expiry records and overwritten values must not count.
             for number in [*range(100), *range(50)]:
-                wait_until(lambda: client.put(f"key-{number}", "v" * 1000, "?ttl=1h").status == 200, 60, "a put")
+                client.put_retrying(f"key-{number}", "v" * 1000, "?ttl=1h")
             for number in range(30):
                 wait_until(lambda: client.delete(f"key-{number}").status < 500, 60, "a delete")
         wait_for(70, [70, 70, 70])

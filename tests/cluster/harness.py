@@ -2,7 +2,8 @@
 
 Standard library only. Everything is bounded in time: a wait is a poll with a limit, a request has a
 timeout, and a watchdog ends a test program that hangs. Only processes started here are ever
-signalled; they die with this program (parent-death signal), however it ends.
+signalled; they die with this program (parent-death signal), however it ends. A node that exits
+without the test having asked for it, or logs a sanitizer report, fails the test in Cluster.close().
 
 Every test program takes  --build-dir DIR  (default: the environment variable GREY_BUILD, else
 build/release of the source tree),  --rounds N  for the loops of faults,  --cases SELECTION
@@ -10,7 +11,6 @@ build/release of the source tree),  --rounds N  for the loops of faults,  --case
 """
 import argparse
 import atexit
-import contextlib
 import faulthandler
 import http.client
 import json
@@ -34,6 +34,8 @@ import unittest
 import urllib.parse
 
 from case_selection import SELECTIONS, SelectingProgram, alone, quick  # noqa: F401 (tests import the marks from here)
+from processes import SANITIZER_REPORT, kill_all, start_process, take_crashes
+from retries import RetryLog
 
 SOURCE_DIR = os.path.realpath(os.path.join(os.path.dirname(__file__), "..", ".."))
 GUIDE_YAML = os.path.join(SOURCE_DIR, "kernel/config/testdata/guide_node1.yaml")
@@ -41,6 +43,7 @@ SHARDS = 32  # of the guide's configuration
 WATCHDOG_S = 1200  # of a whole test program
 PATIENCE_S = 60  # for waits that assert no time bound
 EX_CONFIG = 78
+TEMPORARY_STATUSES = (429, 503, 504)
 
 
 class Settings:
@@ -50,6 +53,7 @@ class Settings:
     rounds = 3
     keep = False
     sample = False
+    interrupted = False
 
     @classmethod
     def greyd(cls):
@@ -79,6 +83,26 @@ def wait_until(condition, limit_s, what, interval_s=0.02):
         if time.monotonic() >= deadline:
             raise NotInTime(f"not within {limit_s} s: {what() if callable(what) else what}")
         time.sleep(interval_s)
+
+
+_retry_log = RetryLog()
+
+
+def retry(attempt, what, limit_s=PATIENCE_S, interval_s=0.05):
+    """Repeats a request until attempt() returns None instead of an error.
+
+    ClusterTest reports the requests that were repeated, and limits their number."""
+    errors = []
+
+    def succeeded():
+        error = attempt()
+        if error is not None:
+            errors.append(error)
+        return error is None
+
+    wait_until(succeeded, limit_s, lambda: f"{what}: {errors[-1]}", interval_s)
+    if errors:
+        _retry_log.add(str(errors[0]), len(errors))
 
 
 def report(text):
@@ -274,6 +298,16 @@ class Client:
         data = value if isinstance(value, bytes) else value.encode()
         return self.request("PUT", f"/v1/kv/{quote(key)}{query}", data, headers)
 
+    def put_retrying(self, key, value, query="", limit_s=PATIENCE_S):
+        """Repeats the put while it fails with a temporary error; see retry()."""
+
+        def attempt():
+            response = self.put(key, value, query)
+            assert response.status in (200, *TEMPORARY_STATUSES), f"a put of {key}: {response}"
+            return None if response.status == 200 else response
+
+        retry(attempt, f"a put of {key}", limit_s)
+
     def delete(self, key, query="", headers=None):
         return self.request("DELETE", f"/v1/kv/{quote(key)}{query}", None, headers)
 
@@ -312,27 +346,6 @@ class Client:
 
 
 # Processes
-
-_live_processes = set()
-
-
-def _kill_all():
-    for process in list(_live_processes):
-        with contextlib.suppress(ProcessLookupError):
-            process.kill()
-        with contextlib.suppress(Exception):
-            process.wait(10)
-
-
-def start_process(command, log, env=None):
-    """A process that dies with this thread at the latest: start it in one that lasts."""
-    guard = shutil.which("setpriv")
-    if guard:
-        command = [guard, "--pdeathsig", "KILL", *command]
-    process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
-                               stderr=subprocess.STDOUT, env=env)
-    _live_processes.add(process)
-    return process
 
 
 def run_greyd(*arguments, greyd=None, env=None, limit_s=PATIENCE_S):
@@ -392,6 +405,8 @@ class Node(Endpoint):
         self.log_file = os.path.join(cluster.directory, f"{self.id}.log")
         self.greyd = None  # None: the cluster's
         self.process = None
+        self.allowed_exits = set()  # statuses with which processes started from now on may exit unasked
+        self._processes = []  # one for each start
         self._log_begin = 0  # of this life
 
     def write_config(self):
@@ -400,18 +415,22 @@ class Node(Endpoint):
 
     def start(self, *arguments):
         assert not self.running()
+        if exits := self.unexpected_exits():  # a restart would change the data directory
+            raise AssertionError(f"{exits[0]}:\n{tail(self.log_file)}")
         with open(self.log_file, "ab") as log:
             self._log_begin = log.tell()
             self.process = start_process(self.cluster.network.command(
                 self.index, [self.greyd or self.cluster.greyd, "--config", self.config_file, *arguments]),
                 log)
+        self.process.expected_exits |= self.allowed_exits
+        self._processes.append(self.process)
+        self.cluster.started_nodes.add(self)
         return self
 
     def running(self):
         return self.process is not None and self.process.poll() is None
 
     def _ended(self):
-        _live_processes.discard(self.process)
         status = self.process.returncode
         self.process = None
         return status
@@ -427,6 +446,22 @@ class Node(Endpoint):
         self.process.terminate()
         self.process.wait(limit_s)
         return self._ended()
+
+    def wait_exit(self, limit_s=PATIENCE_S):
+        """Waits for an exit that the test expects, such as a refused start, and returns its status."""
+        self.process.wait_exit(limit_s)
+        return self._ended()
+
+    def unexpected_exits(self):
+        return [f"{self.id} {description} although the test did not ask for it" for process in self._processes
+                if (description := process.unexpected_exit())]
+
+    def close(self):
+        """Kills the node. Returns its unexpected exits and sanitizer reports."""
+        if self.running():
+            self.kill()
+        reports = SANITIZER_REPORT.findall(self.log()) if os.path.exists(self.log_file) else []
+        return self.unexpected_exits() + [f"{self.id} logged: {line}" for line in reports]
 
     def pause(self):
         self.process.send_signal(signal.SIGSTOP)
@@ -468,6 +503,8 @@ class Cluster:
         self.directory = make_directory("cluster-")
         self.replace = replace or {}
         self.more = more
+        self.started_nodes = set()  # also those that a test never adds to `nodes`, or removes from it
+        self._kept = False
         self.nodes = [Node(self, index) for index in range(count)]
         for node in self.nodes:
             node.write_config()
@@ -542,16 +579,19 @@ class Cluster:
         return [shard["leader"] for shard in shards]
 
     def close(self, keep=False):
-        for node in self.nodes:
-            if node.running():
-                node.resume()
-                node.kill()
-        if keep:
+        """Kills the nodes. After an unexpected exit or a sanitizer report, keeps the directory and fails."""
+        nodes = sorted(self.started_nodes, key=lambda node: node.index)
+        self.started_nodes = set()
+        problems = [problem for node in nodes for problem in node.close()]
+        self._kept = self._kept or keep or bool(problems)
+        if self._kept:
             print(f"\nkept: {self.directory}", flush=True)
-            for node in self.nodes:
+            for node in nodes:
                 print(f"--- the end of {node.log_file}\n{tail(node.log_file)}", flush=True)
         else:
             shutil.rmtree(self.directory, ignore_errors=True)
+        if problems:
+            raise AssertionError("\n".join([*problems, f"the logs are in {self.directory}"]))
 
 
 def make_directory(prefix):
@@ -604,19 +644,43 @@ class ClusterTest(unittest.TestCase):
     """A test whose cluster is thrown away when it passes and kept, with its logs, when it fails."""
 
     failed = False
+    max_retried_requests = 30  # see retry(); a start or a failover delays only the requests in flight
 
     def run(self, result=None):
         self._result, self._before = result, len(result.failures) + len(result.errors)
+        self.addCleanup(lambda: self.assertEqual(take_crashes(), [], "processes crashed"))
+        self.addCleanup(self._check_retries)
         super().run(result)
+        if Settings.interrupted:
+            result.stop()  # unittest takes the handler's SystemExit for an error of this test, and would continue
         if self._has_failed():
             type(self).failed = True
         return result
 
+    def _check_retries(self):
+        requests, description = _retry_log.take()
+        if requests:
+            report(description)
+        self.assertLessEqual(requests, self.max_retried_requests, description)
+
     def make_cluster(self, *arguments, **named):
         """A cluster of this test alone."""
-        cluster = Cluster(*arguments, **named)
+        return self.own(Cluster(*arguments, **named))
+
+    def own(self, cluster):
+        """Closes the cluster after this test, and keeps its directory if the test has failed."""
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
         return cluster
+
+    def keep_running(self, process, log_file):
+        """For a server outside a Cluster: kills it after this test, which fails if it has exited before."""
+
+        def end():
+            process.kill()
+            process.wait(PATIENCE_S)
+            self.assertIsNone(process.unexpected_exit(), tail(log_file))
+
+        self.addCleanup(end)
 
     def _has_failed(self):
         # Also in the middle of the clean-up, where unittest's own `success` is not to be had.
@@ -636,6 +700,11 @@ def add_arguments(parser):
     parser.add_argument("--keep", action="store_true", help="keep every cluster's directory")
 
 
+def _interrupt(number, _):
+    Settings.interrupted = True
+    sys.exit(128 + number)
+
+
 def set_up(known, watchdog_s):
     """For a program's start: settings from its arguments, and no process that outlives it."""
     Settings.build_dir = os.path.realpath(known.build_dir)
@@ -646,8 +715,8 @@ def set_up(known, watchdog_s):
     if not os.access(Settings.greyd(), os.X_OK):
         sys.exit(f"{Settings.greyd()} is not there: build it, or give --build-dir")
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
-        signal.signal(number, lambda received, _: sys.exit(128 + received))
-    atexit.register(_kill_all)
+        signal.signal(number, _interrupt)
+    atexit.register(kill_all)
     faulthandler.dump_traceback_later(watchdog_s, exit=True)
 
 

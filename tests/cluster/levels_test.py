@@ -44,7 +44,7 @@ class Levels(ClusterTest):
         older.stop(60)
         older.greyd = None
         older.start()
-        self.assertEqual(older.process.wait(20), 78)
+        self.assertEqual(older.wait_exit(20), 78)
         self.assertIn("has feature level 6, but this greyd reads levels 1 to 5: install the version", older.log())
         blank = Node(self.cluster, 3)
         blank.write_config()

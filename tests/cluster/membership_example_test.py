@@ -93,7 +93,7 @@ plugins:
 
     def test_contradictory_timeouts_are_refused(self):
         node = self.make_example_cluster(3, "{suspect_after: 5s, dead_after: 1s}").nodes[0].start()
-        self.assertNotEqual(node.process.wait(60), 0)
+        self.assertNotEqual(node.wait_exit(), 0)
         self.assertIn("dead_after at least suspect_after", node.log())
 
 

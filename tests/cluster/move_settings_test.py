@@ -15,7 +15,7 @@ class MoveSettings(ClusterTest):
     def start(self) -> AccessCluster:
         raft = {"log_budget": "16MiB", "segment_size": "1MiB", "snapshot_transfers": 1, "snapshot_rate": "64KiB"}
         cluster = AccessCluster(3, 4, {"raft": raft})
-        self.addCleanup(cluster.close)
+        self.own(cluster)
         cluster.start().wait_healthy(PATIENCE_S)
         return cluster
 

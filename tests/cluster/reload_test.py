@@ -125,7 +125,7 @@ class State(AccessTest):
 class Spaces(AccessTest):
     def test_a_no_break_space_is_named_with_its_place(self):
         cluster = AccessCluster(1)
-        self.addCleanup(cluster.close)
+        self.own(cluster)
         path = Path(cluster.directory, "spaces.yaml")
         for text, status, expected in (
                 ("node:\n  id:\u00a0a\n  zone: b\n", 78, ":2:6: this line has a no-break space (U+00A0)"),

@@ -51,8 +51,7 @@ class ForeignData(RestoreTest):
     def assert_refuses_to_start(self, node, status=65):
         refusals = node.log().count("data is from another node")
         node.start()
-        wait_until(lambda: not node.running(), PATIENCE_S, "greyd to exit")
-        self.assertEqual(node.process.returncode, status)
+        self.assertEqual(node.wait_exit(), status)
         self.assertGreater(node.log().count("data is from another node"), refusals)
 
     def test_an_engine_of_another_history_prevents_the_start(self):
@@ -83,7 +82,7 @@ class ForeignData(RestoreTest):
         self.restore(node, self.back_up("backup"))
         shutil.rmtree(pathlib.Path(node.data_dir, "rocksdb"))
         node.start()
-        wait_until(lambda: not node.running(), PATIENCE_S, "greyd to exit")
+        self.assertNotEqual(node.wait_exit(), 0)
         self.assertIn("restore again", node.log())
 
     def test_one_repair_replaces_a_lost_identity_and_log(self):

@@ -29,8 +29,7 @@ class ServiceTest(ClusterTest):
         self.addCleanup(shutil.rmtree, self.top)
 
     def first_node(self, cluster):
-        self.addCleanup(cluster.close)
-        return cluster.nodes[0]
+        return self.own(cluster).nodes[0]
 
     def start(self, node, name=None):
         """Returns the socket that stands in for systemd."""
@@ -58,7 +57,7 @@ class Start(ServiceTest):
         node = self.first_node(Cluster(3))
         with socket.create_server((node.host, node.raft_port)):
             manager = self.start(node)
-            self.assertEqual(node.process.wait(PATIENCE_S), 1)
+            self.assertEqual(node.wait_exit(), 1)
         manager.setblocking(False)
         self.assertRaises(BlockingIOError, manager.recv, 99)
 

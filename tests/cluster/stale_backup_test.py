@@ -26,7 +26,7 @@ class Survivors(ClusterTest):
     def write(self, node, items):
         with node.client() as client:
             for key, value in items.items():
-                wait_until(lambda: client.put(key, value).status == 200, 30, f"a write of {key}")
+                client.put_retrying(key, value)
 
     def create_arguments(self, node):
         return ["--endpoint", f"http://{node.host}:{node.api_port}", "snapshot", "create", "--output", self.path]

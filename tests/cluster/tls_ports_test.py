@@ -94,10 +94,9 @@ class TlsPortsTest(ClusterTest):
 
     def start_node(self, **switches):
         directory = make_directory("tls-node-")
-        self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
+        self.addCleanup(lambda: self._has_failed() or shutil.rmtree(directory, ignore_errors=True))
         node = LoneNode(self.authority, directory, **switches)
-        self.addCleanup(node.process.wait)
-        self.addCleanup(node.process.kill)
+        self.keep_running(node.process, node.log_file)
         return node
 
     def test_every_combination_of_the_switches(self):

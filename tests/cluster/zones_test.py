@@ -16,7 +16,7 @@ class RezonedCluster(AccessCluster):
 class Zones(ClusterTest):
     def start(self, kind, shards):
         cluster = kind(5, shards, {"kv": {"access_grace": "2s"}})
-        self.addCleanup(cluster.close)
+        self.own(cluster)
         cluster.start().wait_healthy(PATIENCE_S)
         self.balanced(cluster.nodes[3])
         return cluster

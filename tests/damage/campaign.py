@@ -176,11 +176,12 @@ class Campaign:
             self.repair(victim)
         absent.start()
         victim.start()
+        if status != 0 and not repaired_first:
+            victim.process.expected_exits.update(STAYS_DOWN)
         self.watch_the_two(victim, absent, keys)
         witness.start()
         if not victim.running():
-            ended = victim.process.returncode
-            victim.process = None
+            ended = victim.wait_exit()
             if ended not in STAYS_DOWN or repaired_first or status == 0:
                 raise Wrong(f"the damaged node ended with {ended}")
         if status != 0 and not repaired_first:

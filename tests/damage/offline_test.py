@@ -285,8 +285,7 @@ class Offline(ClusterTest):
         record = "service_kv/genesis"
         shutil.rmtree(self.path(node, "service_kv"))
         node.start()
-        self.assertEqual(node.process.wait(60), 65, "a service must not try again and again")
-        node.process = None
+        self.assertEqual(node.wait_exit(), 65, "a service must not try again and again")
         status, findings = self.findings("fsck", node)
         self.assertEqual(status, 2)
         remedy = findings[0]["remedy"]

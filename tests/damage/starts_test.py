@@ -8,6 +8,7 @@ import contextlib
 import itertools
 import re
 import shutil
+import signal
 import sys
 from pathlib import Path
 
@@ -90,7 +91,7 @@ class StartTest(ClusterTest):
 
     def put(self, key, value):
         with self.node.client(PATIENCE_S) as client:
-            wait_until(lambda: client.put(key, value).status == 200, PATIENCE_S, f"a write of {key}")
+            client.put_retrying(key, value)
 
     def write_keys(self):
         for _ in range(10):
@@ -114,6 +115,8 @@ class StartTest(ClusterTest):
     def try_start(self):
         self.node.start()
         wait_until(lambda: self.node.has_started() or not self.node.running(), PATIENCE_S, "a start or a refusal")
+        if not self.node.has_started():
+            self.node.wait_exit()
         return self.node.has_started()
 
 
@@ -245,6 +248,7 @@ class UnattendedRecovery(StartTest):
             self.configure(engine, encrypted, network=points)
             points.control = Path(self.cluster.directory, "crash-step")
             points.paths = "*/rocksdb/@(CURRENT|MANIFEST-*)" if Settings.sample else "*"
+            self.node.allowed_exits = {-signal.SIGKILL}  # at a crash point
             for step in itertools.count(1):
                 shutil.rmtree(self.data, ignore_errors=True)
                 points.control.write_bytes(bytes(step))

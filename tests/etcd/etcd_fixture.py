@@ -16,7 +16,7 @@ sys.path.insert(0, str(programs.TREE / "tests/cluster"))
 import harness  # noqa: E402
 from access_fixture import PATIENCE_S, AccessCluster, AccessNode  # noqa: E402
 from certificates import ClientTls, openssl  # noqa: E402
-from harness import ClusterTest, Ports, Settings, start_process, wait_until  # noqa: E402
+from harness import ClusterTest, Ports, Settings, retry, start_process, wait_until  # noqa: E402
 
 __all__ = ["PATIENCE_S", "Ports", "Settings", "harness", "openssl", "wait_until"]
 main = harness.main
@@ -36,18 +36,17 @@ def installed(name: str) -> Path:
 def retried(request: Callable[[], Result]) -> Result:
     """Repeats an idempotent request while the cluster is unavailable."""
     results: list[Result] = []
-    errors: list[Exception] = []
 
-    def attempt() -> bool:
+    def attempt() -> Exception | None:
         try:
             results.append(request())
         except (RpcError, OSError) as error:
             if isinstance(error, RpcError) and error.code != UNAVAILABLE:
                 raise
-            errors[:] = [error]
-        return bool(results)
+            return error
+        return None
 
-    wait_until(attempt, PATIENCE_S, lambda: f"a response instead of {errors}", 0.1)
+    retry(attempt, "a response", PATIENCE_S, 0.1)
     return results[0]
 
 

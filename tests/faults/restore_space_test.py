@@ -22,7 +22,7 @@ class RestoreSpace(AccessTest):
     def start(self, count):
         """The last node has the small disk. Each restore would replace data."""
         cluster = self.cluster = AccessCluster(count, 1, {"raft": {"segment_size": "1MiB"}})
-        self.addCleanup(cluster.close)
+        self.own(cluster)
         self.small = cluster.nodes[-1]
         self.addCleanup(SmallDisk(self.small).unmount)
         self.ballast = pathlib.Path(self.small.data_dir).with_name("ballast")

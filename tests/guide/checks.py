@@ -85,6 +85,14 @@ class Checks:
         """What takes minutes to come."""
         if self._alert_wanted:
             wait_until(self._not_firing, 300, f"{ALERT} fires")
+        self._no_node_crashed()
+
+    def _no_node_crashed(self):
+        """systemd restarts a node that crashes, so the cluster is soon healthy again."""
+        for name in NODES + LATER:
+            journal = self._machines[name].check("journalctl --no-pager --unit greyd")
+            if crash := re.search(r"Main process exited, code=(killed|dumped).*|Scheduled restart job.*", journal):
+                raise AssertionError(f"greyd crashed on {name}:\n{journal[:crash.end()][-5000:]}")
 
     def _not_healthy(self):
         status, text = self._node.run("greyctl -o json cluster status")

@@ -104,7 +104,7 @@ class OutOfTree(AccessTest):
 
     def start_nodes(self, engine, tls, provider):
         cluster = AccessCluster(3)
-        self.addCleanup(cluster.close)
+        self.own(cluster)
         cluster.replace["engine: rocksdb"] = f"engine: {engine}"
         if provider:
             keys = os.path.join(built.TREE, "tests/sdk/master_keys.txt")

@@ -46,7 +46,7 @@ class ReleaseTest(ClusterTest):
     def write(self, node, values):
         with node.client(LIMIT_S) as client:
             for key, value in values.items():
-                wait_until(lambda: client.put(key, value).status == 200, LIMIT_S, f"a put of {key}")
+                client.put_retrying(key, value, limit_s=LIMIT_S)
 
 
 class Binaries(ReleaseTest):

@@ -15,13 +15,15 @@ import sys
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.append(os.path.join(os.path.dirname(HERE), "cluster"))
 from certificates import Authority, ClientTls  # noqa: E402
-from harness import ClusterTest, Node, Ports, Settings, main, make_directory, wait_until  # noqa: E402
+from harness import ClusterTest, Node, Ports, Settings, main, make_directory, report  # noqa: E402
 from master_key import master_key_file  # noqa: E402
+from processes import SANITIZER_REPORT  # noqa: E402
 from workload import InsertLoad, ListLoad, check_kept  # noqa: E402
 
 SHARDS = 8
 LIMIT_S = 120
-REPORT = re.compile(r"^.*(?:(?:Address|Leak|Thread)Sanitizer|runtime error:).*$", re.M)
+# For a whole test. In a sanitizer build, a listing of the large values can delay a write past its timeout.
+MAX_REDIS_RETRIES = 2
 OPTIONS = """
 runtime: {{loops: 4}}
 security:
@@ -34,7 +36,6 @@ plugins:
 """
 
 os.environ["TSAN_OPTIONS"] = f'suppressions="{HERE}/tsan.supp" history_size=7'
-os.environ["UBSAN_OPTIONS"] = "print_stacktrace=1"
 
 
 class SanitizedCluster(ClusterTest):
@@ -43,6 +44,7 @@ class SanitizedCluster(ClusterTest):
         self.addCleanup(shutil.rmtree, directory)
         self.authority = Authority(os.path.join(directory, "ca"))
         self.client = self.authority.issue("client", "client")
+        self.redis_retries = 0
 
     def configure(self, node, encrypts):
         certs = f"{node.data_dir}-certs"
@@ -61,7 +63,7 @@ class SanitizedCluster(ClusterTest):
         done = subprocess.run(command, capture_output=True, text=True, timeout=2 * LIMIT_S, check=False,
                               env={**os.environ, **environment})
         self.assertEqual(done.returncode, 0, f"{command}: {done.stdout}{done.stderr}")
-        self.assertNotRegex(done.stderr, REPORT)
+        self.assertNotRegex(done.stderr, SANITIZER_REPORT)
 
     def greyctl(self, node, *arguments):
         self.run_tool(Settings.greyctl(), "--timeout", "30s", *arguments, GREY_CONFIG=node.config_file)
@@ -70,19 +72,19 @@ class SanitizedCluster(ClusterTest):
         command = ["redis-benchmark", "--tls", "--insecure", "--cert", self.client.certificate, "--key",
                    self.client.key, "-p", str(node.redis_port), "-t", "set,get,incr", "-n", "2000", "-c", "8",
                    "-P", "8", "-r", "500", "-q"]
-        # Under TSan on busy cores, a listing of the large values can delay a write past its timeout.
-        for _ in range(5):
+        while True:
             done = subprocess.run(command, capture_output=True, text=True, timeout=2 * LIMIT_S, check=False)
             if not re.search("UNCERTAIN|CLUSTERDOWN|TRYAGAIN", done.stderr):
                 break
+            self.redis_retries += 1
+            report(f"retry {self.redis_retries} of the Redis load: {done.stderr.strip()}")
+            self.assertLessEqual(self.redis_retries, MAX_REDIS_RETRIES, done.stderr)
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def truncate_logs(self, node):
         with node.client(LIMIT_S) as client:
             for number in range(120):
-                ttl = "?ttl=2s" if number % 2 else ""
-                wait_until(lambda: client.put(f"large/{number}", os.urandom(200_000), ttl).status == 200, LIMIT_S,
-                           "a put")
+                client.put_retrying(f"large/{number}", os.urandom(200_000), "?ttl=2s" if number % 2 else "", LIMIT_S)
 
     def exercise(self, engine):
         cluster = self.make_cluster(3, {"shards: 32": f"shards: {SHARDS}", "engine: rocksdb": f"engine: {engine}",
@@ -112,9 +114,8 @@ class SanitizedCluster(ClusterTest):
                 self.greyctl(fourth, "encryption", "rewrite")
             self.greyctl(first, "cluster", "verify")
         self.assertEqual(check_kept(load.expected(), members, load.prefix), [])
-        statuses = [node.stop(LIMIT_S) for node in members]
-        self.assertEqual([line for node in cluster.nodes for line in REPORT.findall(node.log())], [])
-        self.assertEqual(statuses, [0] * len(members))
+        for node in members:  # leaks are reported only by a process that exits normally
+            self.assertEqual(node.stop(LIMIT_S), 0, node.log()[-5000:])
 
     def test_rocksdb(self):
         self.exercise("rocksdb")
