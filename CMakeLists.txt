@@ -26,7 +26,9 @@ option(GREY_BUILD_TESTS "Build the unit tests, the simulator and the test tools"
 option(GREY_BUILD_DEV "Build what the package for authors of plugins has besides: greysim, greyd-plugin-check" OFF)
 set(GREY_SANITIZE "" CACHE STRING "Sanitizers of the whole build: address,undefined or thread")
 if(GREY_SANITIZE)
-  add_compile_options(-fsanitize=${GREY_SANITIZE} -fno-omit-frame-pointer)
+  add_library(grey_sanitizer_options OBJECT tests/sanitizers/default_options.cc)  # must not be instrumented
+  link_libraries($<BUILD_INTERFACE:$<TARGET_OBJECTS:grey_sanitizer_options>>)
+  add_compile_options(-fsanitize=${GREY_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${GREY_SANITIZE})
   if(GREY_SANITIZE MATCHES thread)
     add_compile_options(-Wno-tsan)

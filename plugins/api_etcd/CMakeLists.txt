@@ -30,4 +30,4 @@ add_library(api_etcd_testing STATIC EXCLUDE_FROM_ALL testing/clients.cc testing/
   testing/messages.cc testing/scripted_service.cc testing/test_server.cc)
 target_link_libraries(api_etcd_testing PUBLIC api_etcd_objects grey::testkit ${CMAKE_DL_LIBS})
 target_compile_options(api_etcd_testing PRIVATE $<$<NOT:$<CONFIG:Debug>>:-Og>)
-grey_add_test(api_etcd_test SOURCES ${tests} LIBRARIES api_etcd_testing LABELS unit asan)
+grey_add_test(api_etcd_test SOURCES ${tests} LIBRARIES api_etcd_testing)

@@ -11,5 +11,5 @@ if(NOT GREY_BUILD_TESTS)
   return()
 endif()
 grey_add_test(key_provider_command_test SOURCES command_provider_test.cc
-  LIBRARIES key_provider_command_objects grey::testkit LABELS unit asan)
+  LIBRARIES key_provider_command_objects grey::testkit)
 grey_check_plugin(key_provider_command command=cat,${PROJECT_SOURCE_DIR}/tests/sdk/master_keys.txt)

@@ -10,5 +10,5 @@ if(NOT GREY_BUILD_TESTS)
   return()
 endif()
 grey_add_test(key_provider_file_test SOURCES file_provider_test.cc
-  LIBRARIES key_provider_file_objects grey::testkit LABELS unit asan)
+  LIBRARIES key_provider_file_objects grey::testkit)
 grey_check_plugin(key_provider_file path=${PROJECT_SOURCE_DIR}/tests/sdk/master_keys.txt)

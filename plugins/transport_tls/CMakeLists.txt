@@ -15,5 +15,5 @@ if(NOT GREY_BUILD_TESTS)
   return()
 endif()
 grey_add_test(transport_tls_test SOURCES tls_session_test.cc
-  LIBRARIES transport_tls_objects grey_credentials_testing LABELS unit asan)
+  LIBRARIES transport_tls_objects grey_credentials_testing)
 grey_check_plugin(transport_tls)

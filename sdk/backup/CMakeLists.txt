@@ -8,4 +8,4 @@ target_link_libraries(grey_backup PUBLIC grey::sdk
   PRIVATE $<IF:$<TARGET_EXISTS:zstd::libzstd_shared>,zstd::libzstd_shared,zstd::libzstd_static>)
 set_target_properties(grey_backup PROPERTIES CXX_VISIBILITY_PRESET hidden
                       VISIBILITY_INLINES_HIDDEN ON)
-grey_add_test(backup_test SOURCES backup_test.cc LIBRARIES grey::backup LABELS unit asan)
+grey_add_test(backup_test SOURCES backup_test.cc LIBRARIES grey::backup)

@@ -1,10 +1,8 @@
 # grey_add_test(NAME  SOURCES a_test.cc ...  [LIBRARIES targets...]  [LABELS unit]  [TIMEOUT seconds])
 # A GoogleTest program, run by ctest as one test. Nothing is built when GREY_BUILD_TESTS is off.
-# Those labelled "asan" are also built by the target asan_tests, which is what the sanitizer build
-# builds. TIMEOUT, 300 unless said, is for a build without sanitizers or an emulator: with one it is ten times that.
+# TIMEOUT, 300 unless said, is for a build without sanitizers or an emulator: with one it is ten times that.
 if(GREY_BUILD_TESTS)
   find_package(GTest REQUIRED)
-  add_custom_target(asan_tests)
   add_custom_target(gtests)  # all of these programs, which also have the label "gtest"
 endif()
 
@@ -58,7 +56,7 @@ function(grey_test_needs test)
   endforeach()
 endfunction()
 
-# grey_label_tests(LABEL tests...)  docs/testing.md explains the labels `quick`, `compute`, `serial` and `extended`.
+# grey_label_tests(LABEL tests...)  tests/README.md explains the labels.
 function(grey_label_tests label)
   if(NOT GREY_BUILD_TESTS)
     return()
@@ -93,9 +91,6 @@ function(grey_add_test name)
   add_test(NAME ${name} COMMAND ${name})
   grey_test_needs(${name} ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS};gtest")
-  if("asan" IN_LIST ARG_LABELS)
-    add_dependencies(asan_tests ${name})
-  endif()
 endfunction()
 
 # grey_check_plugin(PLUGIN [words...])  Has greyd-plugin-check judge a plugin, with these words.

@@ -11,4 +11,4 @@ set_target_properties(grey_common PROPERTIES CXX_VISIBILITY_PRESET hidden
                       VISIBILITY_INLINES_HIDDEN ON)
 grey_add_test(common_test SOURCES common_test.cc memory_budget_test.cc pipeline_window_test.cc
   striped_mutex_test.cc
-  LIBRARIES grey::common LABELS unit asan)
+  LIBRARIES grey::common)

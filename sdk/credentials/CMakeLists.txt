@@ -13,4 +13,4 @@ add_library(grey_credentials_testing STATIC EXCLUDE_FROM_ALL testing/test_author
 target_include_directories(grey_credentials_testing PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(grey_credentials_testing PUBLIC grey::credentials)
 grey_add_test(credentials_test SOURCES credentials_test.cc node_names_test.cc
-              LIBRARIES grey_credentials_testing LABELS unit asan)
+              LIBRARIES grey_credentials_testing)

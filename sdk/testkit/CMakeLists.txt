@@ -19,9 +19,9 @@ grey_add_test(testkit_sim_test
   LIBRARIES grey::testkit_sim)
 
 grey_add_test(glue_server_test SOURCES glue_server_test.cc glue_api_test.cc fakes_test.cc
-  LIBRARIES grey::testkit LABELS "unit;asan")
+  LIBRARIES grey::testkit)
 grey_add_test(fake_host_test SOURCES fake_host_test.cc ../template/api/plugin.cc
-  LIBRARIES grey::testkit LABELS "unit;asan")
+  LIBRARIES grey::testkit)
 
 # What greyctl plugin test runs: judges a storage plugin of anybody's; grey_check_plugin() of GreyTest.cmake runs it on ours.
 if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)

@@ -6,12 +6,13 @@
 A test needs the build outputs in its command, its environment and its REQUIRED_FILES (see grey_test_needs in
 GreyTest.cmake). A test that is given the build directory itself needs the target `product`.
 """
-import json
 import os
 import subprocess
 import sys
 from collections.abc import Iterator
 from typing import Any
+
+from ctest_listing import list_tests
 
 
 def mentioned_paths(test: dict[str, Any]) -> Iterator[str]:
@@ -25,13 +26,17 @@ def mentioned_paths(test: dict[str, Any]) -> Iterator[str]:
             yield os.path.realpath(path)
 
 
-def main() -> None:
-    build_dir, filters = os.path.realpath(sys.argv[1]), sys.argv[2:]
-    tests = json.loads(subprocess.check_output(["ctest", "--show-only=json-v1", *filters], cwd=build_dir))["tests"]
+def targets_for(build_dir: str, *filters: str) -> list[str]:
+    build_dir = os.path.realpath(build_dir)
+    tests = list_tests(build_dir, *filters)
     listing = subprocess.check_output(["ninja", "-t", "targets", "all"], cwd=build_dir, text=True)
     outputs = [line.rpartition(": ")[0] for line in listing.splitlines() if not line.endswith(": phony")]
     targets = {build_dir: "product", **{os.path.join(build_dir, output): output for output in outputs}}
-    for target in sorted({targets[path] for test in tests for path in mentioned_paths(test) if path in targets}):
+    return sorted({targets[path] for test in tests for path in mentioned_paths(test) if path in targets})
+
+
+def main() -> None:
+    for target in targets_for(*sys.argv[1:]):
         print(target)
 
 

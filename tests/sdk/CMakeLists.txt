@@ -12,7 +12,7 @@ add_library(headers_compile_alone OBJECT ${sources})
 target_link_libraries(headers_compile_alone PRIVATE grey::sdk)
 set_target_properties(headers_compile_alone PROPERTIES UNITY_BUILD OFF)
 
-grey_add_test(sdk_glue_test SOURCES glue_test.cc master_keys_test.cc LIBRARIES grey::testkit LABELS unit asan)
+grey_add_test(sdk_glue_test SOURCES glue_test.cc master_keys_test.cc LIBRARIES grey::testkit)
 
 set(command ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/installed_sdk_test.py ${CMAKE_BINARY_DIR})
 add_test(NAME installed_sdk_test COMMAND ${command} --sample)
