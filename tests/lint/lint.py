@@ -28,6 +28,8 @@ PYTHON_CLIENT = "sdk/clients/python/"
 JS_CLIENT = "sdk/clients/js/"
 BASELINE = "c485336ebcaf14022cedb02603f021b998461913"
 LAST_BUILD_WITHOUT_UNITY = "bde5898d"
+LAST_COMPLETE_PASS = "43e239da"  # a commit on which this script passed without --changed
+MANY_CHANGED = 200
 BUILD_DIR = Path("build/lint")
 CPP = (".cc", ".h", ".c")
 MAX_CHANGED = 10
@@ -59,6 +61,31 @@ def changed_files(since: str) -> list[str]:
     paths = git("diff", "-z", "--name-only", "HEAD") + git("ls-files", "-z", "--others", "--exclude-standard")
     paths += git("log", "-z", "--format=", "--name-only", f"{since}..HEAD")
     return list(dict.fromkeys(paths))
+
+
+def due_for_tidy(new: list[str], options: argparse.Namespace) -> list[str]:
+    """With --changed: the files that differ from the last complete pass, and a share of the others."""
+    changed = set(git("diff", "-z", "--name-only", "--no-renames", options.last_pass))
+    changed.update(git("ls-files", "-z", "--others", "--exclude-standard"))
+    if any(os.path.basename(path) == ".clang-tidy" for path in changed):
+        return new
+    # A header is checked with its source. A contiguous share spans few components, so it needs few batches.
+    stems = sorted({os.path.splitext(path)[0] for path in new})
+    due = {os.path.splitext(path)[0] for path in changed.intersection(new)}
+    if len(due) > MANY_CHANGED:
+        print(f"lint: {len(due)} units have changed since {options.last_pass}; to make this faster, "
+              "run tests/lint/lint.py and advance LAST_COMPLETE_PASS")
+    if options.share:
+        number, count = options.share
+        due.update(stems[len(stems) * (number - 1) // count:len(stems) * number // count])
+    return [path for path in new if os.path.splitext(path)[0] in due]
+
+
+def parse_share(text: str) -> tuple[int, int]:
+    found = re.fullmatch(r"(\d+)/(\d+)", text)
+    if not found or not 1 <= int(found[1]) <= int(found[2]):
+        raise argparse.ArgumentTypeError("expected K/N with K from 1 to N, such as 3/8")
+    return int(found[1]), int(found[2])
 
 
 def select(paths: list[str], selected: set[str]) -> list[str]:
@@ -129,6 +156,8 @@ def check_go(files: list[str]) -> list[bool]:
 
 def check_cpp(files: list[str], selected: set[str], options: argparse.Namespace) -> list[bool]:
     new = [path for path in files if path.endswith(CPP)]
+    if options.changed:
+        new = due_for_tidy(new, options)
     candidates = git("ls-files", "-z") if options.each else changed_files(options.since)
     candidates = [path for path in select(candidates, selected) if path.endswith(CPP)]
     if not new and not candidates:
@@ -164,6 +193,10 @@ def main() -> int:
     parser.add_argument("files", nargs="*", help="lint only the new files among or under these paths")
     parser.add_argument("--fast", action="store_true", help="skip clang-tidy and the compiler")
     parser.add_argument("--each", action="store_true", help="check every C++ source singly (slow)")
+    parser.add_argument("--changed", action="store_true",
+                        help="run clang-tidy only on the files that differ from the last complete pass")
+    parser.add_argument("--share", type=parse_share, metavar="K/N", help="with --changed: also on the Kth of N shares")
+    parser.add_argument("--last-pass", default=LAST_COMPLETE_PASS, help="the commit of the last complete pass")
     parser.add_argument("--format", action="store_true", help="reformat with Prettier instead of checking")
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[2], help="the repository")
     parser.add_argument("--build-dir", type=Path, help=f"a non-unity build to use instead of {BUILD_DIR}")
@@ -172,6 +205,8 @@ def main() -> int:
     options = parser.parse_args()
     if missing := [path for path in options.files if not os.path.exists(path)]:
         parser.error(f"no such file or directory: {', '.join(missing)}")
+    if options.share and not options.changed:
+        parser.error("--share needs --changed")
     selected = {os.path.relpath(path, options.root) for path in options.files}
     os.chdir(options.root)
     try:

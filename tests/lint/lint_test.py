@@ -2,6 +2,7 @@
 """Each linter fails the lint step on a new file, and none looks at a file of the baseline."""
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -98,6 +99,27 @@ class Lint(Repository):
                 self.write(name, text)
                 self.assertIn(f"{tool} failed", self.lint(1))
             (self.root / name).unlink()
+
+    def test_changed_checks_what_differs_from_the_last_pass_and_a_share_of_the_rest(self):
+        for name in ("a.cc", "b.cc"):
+            self.write(name, FAULTS["pointer.cc"][1])
+        self.write("c.cc", '#include "c.h"\n')
+        self.write("c.h", "\n")
+        self.git("add", ".")
+        self.git("commit", "-m", "Findings that an earlier pass did not have")
+        self.git("tag", "passed")
+        changed = ("--changed", "--last-pass=passed")
+        self.lint(0, *changed)
+        for share, found, other in (("1/3", "a.cc:1:", "b.cc"), ("2/3", "b.cc:1:", "a.cc")):
+            output = self.lint(1, *changed, "--share", share)
+            self.assertIn(found, output)
+            self.assertNotIn(other, output)
+        self.write("c.h", FAULTS["lone.h"][1])
+        self.git("commit", "-am", "Change a header")
+        self.write("d.cc", FAULTS["pointer.cc"][1])
+        self.assertEqual(sorted(set(re.findall(r"(\w+\.\w+):1:", self.lint(1, *changed)))), ["c.h", "d.cc"])
+        self.write(".clang-tidy", (self.root / ".clang-tidy").read_text() + "# edited\n")
+        self.assertIn("a.cc:1:", self.lint(1, *changed))
 
     def test_a_mistyped_path_is_an_error(self):
         self.assertIn("no such file or directory: absent", self.lint(2, "absent"))
