@@ -60,6 +60,7 @@ def build(name: str, minutes: float, command: str, needs: Sequence[str] = ()) ->
 
 BUILDS = [
     build("product", 11, "packaging/build.sh --preset release installable greysim grey_bench"),
+    build("tests", 20, "packaging/build.sh --preset release all", ["build-product"]),
     *(build(version, 10, f"tests/campaigns/build_released.sh {commit}") for version, (commit, _) in RELEASES.items()),
     build("asan", 15, "packaging/build.sh --preset asan product"),
     build("tsan-product", 12, "packaging/build.sh --preset tsan product"),
@@ -70,6 +71,9 @@ BUILDS = [
 ]
 
 CTEST = [
+    Campaign("system-tests", 30, ["tests/run.sh --system --no-skips --no-asan --no-machines"], ["build-tests"]),
+    Campaign("system-packages", 15, ctest(1, "-L", "packages|guide", "-LE", "extended|rotating"), ["build-tests"],
+             group="machines"),
     *parts("extended-mutants", ctest(12, "-L", "extended", "-R", "^sim_finds_"), 3, minutes=15),
     *parts("extended-others", ctest(9, "-L", "extended", "-LE", "packages|guide", "-E", "^sim_finds_"), 3, minutes=20),
     Campaign("extended-packages", 30, ctest(1, "-L", "extended|rotating", "-L", "packages|guide"), group="machines"),

@@ -1,4 +1,4 @@
-# Clusters of real greyd processes in network namespaces, under faults; see docs/testing.md. Tests that
+# Clusters of real greyd processes in network namespaces, under faults; see README.md. Tests that
 # the machine does not allow are skipped and say why.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 find_package(PkgConfig REQUIRED)
@@ -32,7 +32,7 @@ grey_add_fault_test(faults_nemesis nemesis_run.py LABELS serial NEEDS grey_judge
 grey_add_fault_test(faults_nemesis_lmdb nemesis_run.py LABELS serial extended NEEDS grey_judge ${delay_queue}
   ARGS --seconds 15 --nodes 3 --engine lmdb)
 grey_add_fault_test(faults_disk_full disk_full_test.py SLOTS 2 ARGS Survives)
-grey_add_fault_test(faults_disk_full_lmdb disk_full_test.py SLOTS 2 ARGS SurvivesLmdb)
+grey_add_fault_test(faults_disk_full_lmdb disk_full_test.py LABELS rotating SLOTS 2 ARGS SurvivesLmdb)
 # What the contract promises of requests while disks are full.
 grey_add_fault_test(faults_disk_full_answers disk_full_test.py SLOTS 2 ARGS Answers)
 grey_add_fault_test(faults_disk_reclaim disk_reclaim_test.py ARGS OneNode OneNodeLmdb)

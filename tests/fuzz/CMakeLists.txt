@@ -1,12 +1,13 @@
 # One target for each parser of outside bytes. With the preset "fuzz" they are libFuzzer programs,
-# which campaign.py runs. In other builds they run a fixed number of made-up inputs, as tests.
+# which campaign.py runs. In other builds they run a fixed number of made-up inputs, as tests:
+# in CI with the sanitizer groups, and without sanitizers only with --long.
 add_custom_target(fuzz_targets)
 add_library(fuzz_replay_main OBJECT EXCLUDE_FROM_ALL replay_main.cc)
 # These get a tenth of the inputs, and all of them as NAME_extended.
 set(slow_targets bolt_fuzz import_fuzz lua_fuzz repository_fuzz resp_fuzz tls_record_fuzz)
 
 function(grey_add_fuzz_target name)
-  add_executable(${name} ${name}.cc)
+  add_executable(${name} EXCLUDE_FROM_ALL ${name}.cc)
   target_link_libraries(${name} PRIVATE ${ARGN})
   add_dependencies(fuzz_targets ${name})
   if(GREY_SANITIZE MATCHES fuzzer)
@@ -15,8 +16,7 @@ function(grey_add_fuzz_target name)
     target_link_libraries(${name} PRIVATE fuzz_replay_main)
     target_compile_options(${name} PRIVATE -Og)
     add_test(NAME ${name} COMMAND ${name})
-    set_tests_properties(${name} PROPERTIES LABELS fuzz)
-    grey_label_tests(compute ${name})
+    set_tests_properties(${name} PROPERTIES LABELS "fuzz;extended")
     grey_test_needs(${name} ${name})
     if(name IN_LIST slow_targets)
       set_tests_properties(${name} PROPERTIES ENVIRONMENT GREY_FUZZ_SAMPLE=1)

@@ -12,12 +12,16 @@ from pathlib import Path
 
 TREE = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TREE / "tests/cluster"))
+sys.path.insert(0, str(TREE / "tests/sanitizers"))
+from groups import GROUPS  # noqa: E402
 from harness import wait_until  # noqa: E402
+from rotation import SLOTS  # noqa: E402
 
 COPIED = ("CMakePresets.json", "packaging/build.sh", "packaging/with-progress.sh", "tests/run.sh",
-          "tests/runner/build_targets.py", "tests/runner/stages.sh", "tests/summary/summary.py")
+          "tests/runner/build_targets.py", "tests/runner/ctest_listing.py", "tests/runner/rotation.py",
+          "tests/runner/stages.sh", "tests/summary/summary.py")
 MOCKED = ("packaging/install-deps.sh", "tests/npm/npm_tools.py", "tests/lint/lint.py", "tests/long.sh",
-          "build/release/bin/greysim", "record")
+          "tests/sanitizers/run.py", "build/release/bin/greysim", "record")
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
 project(miniature NONE)
@@ -27,18 +31,22 @@ foreach(name product argument variable declared)
   add_custom_command(OUTPUT ${name}.out COMMAND ${record} built ${name} COMMAND touch ${name}.out)
   add_custom_target(${name} ALL DEPENDS ${name}.out)
 endforeach()
-add_custom_target(asan_tests)
+add_custom_command(OUTPUT mutated.out COMMAND ${record} built mutated COMMAND touch mutated.out)
+add_custom_target(mutated DEPENDS mutated.out)
 function(test name labels)
   add_test(NAME ${name} COMMAND ${record} ran ${name} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS "${labels}")
 endfunction()
 test(core "quick;serial" ${CMAKE_BINARY_DIR})
-test(plain asan file=${CMAKE_BINARY_DIR}/argument.out)
+test(plain unit file=${CMAKE_BINARY_DIR}/argument.out)
 test(timed serial)
 test(seeds compute)
 test(partition faults)
 test(deb packages)
 test(mutant "compute;extended")
+test(variant_a rotating)
+test(variant_b "rotating;serial")
+test(sim_finds_a "compute;rotating" ${CMAKE_BINARY_DIR}/mutated.out)
 set_tests_properties(timed PROPERTIES ENVIRONMENT TOOL=${CMAKE_BINARY_DIR}/variable.out)
 set_tests_properties(seeds PROPERTIES REQUIRED_FILES ${CMAKE_BINARY_DIR}/declared.out)
 """
@@ -53,7 +61,8 @@ class Runner(unittest.TestCase):
         for path in COPIED:
             shutil.copy(TREE / path, self.root / path)
         for path in MOCKED:
-            self.mock(path, f'call="${{0##*/}} $1 $2"; echo $call >>"{self.log}"; [[ $call != $FAIL* ]]')
+            self.mock(path, f'call="${{0##*/}} $1 $2"; [[ $2 != --share ]] || call+=" $3"\n'
+                            f'echo $call >>"{self.log}"; [[ $call != $FAIL* ]]')
         (self.root / "CMakeLists.txt").write_text(PROJECT)
 
     def mock(self, path, body):
@@ -79,14 +88,50 @@ class Runner(unittest.TestCase):
 
     def test_each_tier_includes_the_one_before(self):
         full = ["core", "plain", "seeds", "timed"]
-        for flags, more in (("--full", []), ("--system --no-asan --no-machines", ["partition"]),
-                            ("--long", ["partition", "deb", "plain", "mutant"])):
+        for flags, more in (("--full", []), ("--system --rotation 8 --no-asan --no-machines", ["partition"]),
+                            ("--rotation 8", ["partition", "deb"])):
             self.run_tests(*flags.split())
             self.assertEqual(self.calls("record ran"), sorted(full + more))
             self.assertEqual((len(self.calls("lint.py")), len(self.calls("greysim"))), (1, 2))
-        campaigns = [line[len("campaign_"):].split("(")[0] for line in (TREE / "tests/long.sh").read_text().splitlines()
-                     if line.startswith("campaign_")]
-        self.assertEqual(self.calls("long.sh"), sorted(campaigns))
+
+    def test_long_hands_over_to_the_campaigns(self):
+        self.run_tests("--long", "--no-asan")
+        self.assertEqual(self.calls(""), ["install-deps.sh --tests", "long.sh --all --no-asan", "npm_tools.py"])
+        self.run_tests("--long", fail="long.sh", status=1)
+
+    def test_the_slots_together_run_each_rotating_test_and_sanitizer_group_once(self):
+        ran, groups, shares = [], [], []
+        for slot in SLOTS:
+            output = self.run_tests("--rotation", str(slot))
+            self.assertIn(f"to repeat it: tests/run.sh --rotation {slot}\n", output)
+            self.assertRegex("".join(self.calls("lint.py")), "^--changed")
+            shares += self.calls("lint.py --changed --share")
+            self.assertEqual("mutated" in self.calls("record built"), "sim_finds_a" in self.calls("record ran"))
+            ran += self.calls("record ran")
+            groups += self.calls("run.py --build-only")
+        self.assertEqual([ran.count(name) for name in ("variant_a", "variant_b", "sim_finds_a", "mutant", "plain")],
+                         [1, 1, 1, 0, len(SLOTS)])
+        self.assertEqual(sorted(groups), sorted(GROUPS))
+        self.assertEqual(shares, [f"{number + 1}/7" for number in range(7)])
+
+    def test_the_commit_chooses_the_slot(self):
+        git = ["git", "-C", self.root, "-c", "user.name=test", "-c", "user.email=test@example.com"]
+        subprocess.run([*git, "init", "--quiet"], check=True)
+        slots = set()
+        while len(slots) < 2:
+            subprocess.run([*git, "commit", "--quiet", "--allow-empty", "-m", "Empty"], check=True)
+            slot = int(subprocess.check_output([*git, "rev-parse", "HEAD"]), 16) % len(SLOTS) + 1
+            self.assertIn(f"Rotation slot {slot} of ", self.run_tests("--system"))
+            slots.add(slot)
+
+    def test_a_slot_must_exist(self):
+        for slot in ("0", "99", "raft"):
+            self.assertRegex(self.run_tests("--rotation", slot, status=2), "no rotation slot|--rotation needs")
+            self.assertEqual(self.calls("record"), [])
+
+    def test_a_sanitizer_failure_fails_the_run(self):
+        self.assertIn("failed: sanitizer tests\n",
+                      self.run_tests("--rotation", "1", fail="run.py --junit", status=1))
 
     def test_only_builds_what_the_matching_tests_need(self):
         for name, built in (("plain", ["argument"]), ("timed", ["variable"]), ("seeds", ["declared"]), ("mutant", [])):

@@ -1,4 +1,4 @@
-# greysim: whole clusters on the simulated host. See docs/testing.md.
+# greysim: whole clusters on the simulated host. See README.md.
 
 # The plugins' entry points, each under a name of its own so that all fit into one program.
 set(GREY_SIM_PLUGINS transport_tcp transport_tls storage_memory consensus_raft service_kv)
@@ -56,9 +56,8 @@ grey_add_test(greysim_checkers_test
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(GREY_SIM_PLUGIN_FILES $<TARGET_FILE_DIR:consensus_raft>)
-# Nearly every seed finds these. The others can take hundreds, and run only with --long.
-set(GREY_SIM_SAMPLE_MUTANTS commits_without_quorum reads_what_is_applied forgets_sessions
-  read_old_at_once sweep_without_event token_too_high journal_omits_touches)
+# Finding these takes many seeds, so they run only with --long. The others rotate through CI.
+set(GREY_SIM_RARE_MUTANTS)
 include(mutants.cmake)
 
 function(grey_add_sim_test name program)
@@ -72,11 +71,11 @@ endfunction()
 
 # Splits would only make most searches slower. A later --splits overrides this one.
 function(grey_add_mutant_test name)
-  if(name IN_LIST GREY_SIM_SAMPLE_MUTANTS)
-    grey_add_sim_test(sim_finds_${name} greysim_sample_mutants --splits never ${ARGN})
-  else()
-    grey_add_sim_test(sim_finds_${name} greysim_mutants --splits never ${ARGN})
+  grey_add_sim_test(sim_finds_${name} greysim_mutants --splits never ${ARGN})
+  if(name IN_LIST GREY_SIM_RARE_MUTANTS)
     grey_label_tests(extended sim_finds_${name})
+  else()
+    grey_label_tests(rotating sim_finds_${name})
   endif()
   set_tests_properties(sim_finds_${name} PROPERTIES ENVIRONMENT GREY_SIM_MUTANT=${name})
 endfunction()
@@ -163,8 +162,10 @@ grey_add_txn_mutant_test(foretell_ignores_locks both puts "not serializable")
 grey_add_txn_mutant_test(no_forgotten_floor 5 outages "not serializable")
 grey_add_txn_mutant_test(id_without_nonce both general "prepared twice")
 grey_add_txn_mutant_test(resend_prepare both general "prepared twice")
-# With no bug selected, so that it also shows that the executable fails only because of its bugs.
-grey_add_sim_test(sim_smoke_txn greysim_sample_mutants --seeds 1..12 --nodes both --target kv --clients txn)
+grey_add_sim_test(sim_smoke_txn greysim --seeds 1..12 --nodes both --target kv --clients txn)
+# With no bug selected, these show that the executable fails only because of its bugs.
+grey_add_sim_test(sim_finds_no_bug_without_a_mutant greysim_mutants --seeds 1..3 --nodes both --target kv --clients txn)
+grey_label_tests(rotating sim_finds_no_bug_without_a_mutant)
 grey_add_sim_test(sim_smoke_mutants greysim_mutants --seeds 1..12 --nodes both --target kv --clients combined)
 grey_test_needs(sim_smoke_mutants api_resp)
 grey_label_tests(extended sim_smoke_mutants)

@@ -1,19 +1,13 @@
 # greysim_mutants: the simulator with the switchable bugs of mutants.py. Its objects are linked before the
-# product's libraries, and so replace theirs. greysim_sample_mutants has only the objects that
-# GREY_SIM_SAMPLE_MUTANTS need, which halves the compilation in CI.
+# product's libraries, and so replace theirs.
 set(script ${CMAKE_CURRENT_SOURCE_DIR}/mutants.py)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
 execute_process(COMMAND ${Python3_EXECUTABLE} ${script} --list OUTPUT_VARIABLE mutated_files
                 OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-execute_process(COMMAND ${Python3_EXECUTABLE} ${script} --list ${GREY_SIM_SAMPLE_MUTANTS}
-                OUTPUT_VARIABLE sample_files OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-foreach(program greysim_mutants greysim_sample_mutants)
-  add_executable(${program} $<TARGET_OBJECTS:greysim_main>)
-  target_link_libraries(${program} PRIVATE ${GREY_SIM_LIBRARIES})
-  # mold 1.10 also extracts a replaced object from its library, and then reports duplicate symbols.
-  target_link_options(${program} PRIVATE -fuse-ld=bfd)
-endforeach()
-set_target_properties(greysim_mutants PROPERTIES EXCLUDE_FROM_ALL ON)
+add_executable(greysim_mutants EXCLUDE_FROM_ALL $<TARGET_OBJECTS:greysim_main>)
+target_link_libraries(greysim_mutants PRIVATE ${GREY_SIM_LIBRARIES})
+# mold 1.10 also extracts a replaced object from its library, and then reports duplicate symbols.
+target_link_options(greysim_mutants PRIVATE -fuse-ld=bfd)
 
 # grey_pop_unity_batch(LIBRARY LIST BATCH)  Like grey_pop_batch, but honours the library's unity groups.
 function(grey_pop_unity_batch library list_name batch_name)
@@ -65,11 +59,6 @@ function(grey_mutate_library library)
       target_compile_options(${object} PRIVATE -w -O1)
       set_target_properties(${object} PROPERTIES UNITY_BUILD OFF CXX_VISIBILITY_PRESET hidden)
       target_link_libraries(greysim_mutants PRIVATE ${object})
-      set(unchanged ${batch})
-      list(REMOVE_ITEM unchanged ${sample_files})
-      if(NOT "${unchanged}" STREQUAL "${batch}")
-        target_link_libraries(greysim_sample_mutants PRIVATE ${object})
-      endif()
     endif()
   endwhile()
   # Every build checks that all mutants still apply.

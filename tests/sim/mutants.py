@@ -256,7 +256,7 @@ def mutate(source: str) -> str:
 
 def main() -> None:
     if sys.argv[1] == "--list":
-        print(";".join(sorted({MUTANTS[name][0] for name in sys.argv[2:] or MUTANTS})))
+        print(";".join(sorted({mutant[0] for mutant in MUTANTS.values()})))
         return
     output = pathlib.Path(sys.argv[1])
     text = PROLOGUE + "".join(map(mutate, sys.argv[2:]))
