@@ -28,8 +28,9 @@ grey_add_plugin(consensus_raft
 
 if(GREY_BUILD_TESTS)
   # Several nodes in one thread: disk, links and clock are the test's.
-  add_library(consensus_raft_testing STATIC testing/test_disk.cc testing/test_world.cc)
-  target_link_libraries(consensus_raft_testing PUBLIC consensus_raft_objects)
+  add_library(consensus_raft_testing STATIC testing/driver_fixture.cc testing/lane_fixture.cc
+    testing/relay_group.cc testing/test_disk.cc testing/test_world.cc)
+  target_link_libraries(consensus_raft_testing PUBLIC consensus_raft_objects GTest::gtest)
 
   grey_add_test(consensus_raft_log_test
     SOURCES log/lane_faults_test.cc log/lane_life_test.cc log/lane_set_test.cc log/lane_space_test.cc log/lane_test.cc
@@ -45,13 +46,9 @@ if(GREY_BUILD_TESTS)
             driver/overfill_guard_test.cc driver/replica_rebuild_test.cc driver/status_test.cc driver/wire_test.cc
             driver/slow_disk_detector_test.cc
     LIBRARIES consensus_raft_testing)
-  # Nodes are cut off in the middle of their work here, and what they left is never destroyed: under
-  # the sanitizer that would count as leaks.
-  set_tests_properties(consensus_raft_log_test consensus_raft_driver_test PROPERTIES
-    ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
   add_test(NAME consensus_raft_shared_lane_test COMMAND consensus_raft_driver_test)
   set_tests_properties(consensus_raft_shared_lane_test PROPERTIES LABELS "unit;gtest"
-    ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0;GREY_TEST_SHARED_LANE=1")
+    ENVIRONMENT GREY_TEST_SHARED_LANE=1)
   grey_test_needs(consensus_raft_shared_lane_test consensus_raft_driver_test)
   grey_check_plugin(consensus_raft)
 endif()

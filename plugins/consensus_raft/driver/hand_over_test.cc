@@ -55,9 +55,8 @@ TEST_F(DriverTest, DrainHandsAllLeadershipsOverAndStopEndsEverything) {
   Done group_stopped;
   nodes_[1]->groups[1]->stop(&group_stopped);
   ASSERT_TRUE(world_.run_until([&] { return group_stopped.done; }, kSecond));
-  Done stopped;
-  nodes_[1]->consensus.stop(&stopped);
-  ASSERT_TRUE(world_.run_until([&] { return stopped.done; }, kSecond));
+  nodes_[1]->stop();
+  ASSERT_TRUE(world_.run_until([&] { return nodes_[1]->stopped.done; }, kSecond));
 }
 
 TEST_F(DriverTest, WhatANodeLeavesIsSharedByTheOthers) {

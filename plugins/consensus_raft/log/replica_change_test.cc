@@ -39,6 +39,11 @@ Effects entries(uint64_t sequence, uint64_t term, uint64_t first, uint64_t count
 
 class ReplicaChangeTest : public ::testing::Test {
  protected:
+  void TearDown() override {
+    bool closed = false;
+    lane().close([&] { closed = true; });
+    EXPECT_TRUE(world_.run_until([&] { return closed; }, kSecond));
+  }
   void open() {
     hosts_.push_back(std::make_unique<TestHost>(&world_, 1, &disk_));
     world_.attach(1, hosts_.back().get());

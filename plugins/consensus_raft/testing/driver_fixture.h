@@ -24,6 +24,10 @@ inline uint32_t default_loops() {
 
 class DriverTest : public ::testing::Test {
  protected:
+  // Stops the nodes that have not crashed, so that whatever remains of them is a leak.
+  void TearDown() override;
+  ~DriverTest() override;
+
   void start(uint32_t number, uint32_t loops = default_loops()) {
     nodes_[number] =
         std::make_unique<TestNode>(&world_, number, &states_[number], loops, settings_);

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -46,15 +47,20 @@ class LaneTest : public ::testing::Test {
     options_.segment_size = 64 << 10;
     options_.budget_bytes = 64 << 20;
   }
+  // Closes the lane unless it was killed, so that whatever remains of it is a leak.
+  void TearDown() override;
+  ~LaneTest() override;
 
   Status try_open() {
-    retired_.push_back(std::move(lane_));
+    if (host_) kill();
+    if (lane_) retired_[lane_host_] = std::move(lane_);
     host_ = std::make_unique<TestHost>(&world_, 1, &disk_);
     host_->data_keys = data_keys_;
     world_.attach(1, host_.get());
     Result<std::unique_ptr<Lane>> opened = Lane::open(host_.get(), options_);
     if (!opened.ok()) return opened.status();
     lane_ = std::move(opened).value();
+    lane_host_ = host_.get();
     lane_->attach(host_->loop(0), LaneMetrics{});
     return ok_status();
   }
@@ -125,8 +131,9 @@ class LaneTest : public ::testing::Test {
   TestDisk disk_;
   std::vector<std::unique_ptr<TestHost>> retired_hosts_;
   std::unique_ptr<TestHost> host_;
-  std::vector<std::unique_ptr<Lane>> retired_;
+  std::map<const TestHost*, std::unique_ptr<Lane>> retired_;
   std::unique_ptr<Lane> lane_;
+  const TestHost* lane_host_ = nullptr;
   uint64_t sequence_ = 0;
 };
 

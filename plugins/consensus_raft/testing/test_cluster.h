@@ -7,9 +7,11 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "driver/raft_consensus.h"
+#include "testing/relay_group.h"
 #include "testing/test_machine.h"
 #include "testing/test_world.h"
 
@@ -99,7 +101,7 @@ class TestNode {
       ErrorText error = empty_error_text();
       open_status = consensus.open_group(&options, machines[group].get(), &opened, &error);
       open_error = error.text;
-      if (opened) groups[group] = Ref<Group>::adopt(opened);
+      if (opened) groups[group] = make_relay_group(Ref<Group>::adopt(opened), &relays);
     });
   }
 
@@ -115,8 +117,14 @@ class TestNode {
     const BufferRef ref = payload.ref();
     groups[group]->propose(&ref, outcome);
   }
+  // Only the first call counts. Completes `stopped`.
+  void stop() {
+    if (!std::exchange(stopping_, true)) consensus.stop(&stopped);
+  }
 
   uint32_t read_quorum = 0;  // of groups opened from now on
+  RelayState relays;
+  Done stopped;
   TestHost host;
   // Outlive what a killed replica leaves in the queues of its lane.
   std::map<uint32_t, std::unique_ptr<TestMachine>> machines;
@@ -129,6 +137,7 @@ class TestNode {
 
  private:
   NodeState* state_;
+  bool stopping_ = false;
 };
 
 }  // namespace grey::raft::testing

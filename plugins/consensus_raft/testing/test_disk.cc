@@ -119,6 +119,17 @@ void TestDisk::lose_unsynced() {
   }
 }
 
+void TestDisk::clear_faults() {
+  fail_writes = hang = hang_reads = false;
+  hangs = nullptr;
+  on_operation = nullptr;
+}
+
+void TestDisk::discard() {
+  for (auto& [path, content] : files) *content = FileContent();
+  files.clear();
+}
+
 Status TestFiles::open(const char* path, uint32_t flags, File** out) noexcept {
   if (const Status asked = disk_->ask(DiskOp::open, path); !asked.ok()) return asked;
   auto found = disk_->files.find(path);

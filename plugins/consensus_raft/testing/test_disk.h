@@ -47,6 +47,10 @@ struct TestDisk {
   FileContent& file(const std::string& path) { return *files.at(path); }
   // The machine loses power: what was not synced is gone.
   void lose_unsynced();
+  // Ends all hangs and injected errors. A full disk stays full.
+  void clear_faults();
+  // Frees the contents of the files, including those that a killed node still has open.
+  void discard();
   Status ask(DiskOp op, const std::string& path, FileContent* content = nullptr,
              uint64_t offset = 0, ByteView bytes = {nullptr, 0}) {
     return on_operation ? on_operation(op, path, content, offset, bytes) : ok_status();

@@ -80,6 +80,11 @@ bool TestLoop::turn() {
   return ran;
 }
 
+bool TestLoop::has_tasks() const {
+  const auto has_any = [](const std::deque<Task*>& tasks) { return !tasks.empty(); };
+  return has_any(posted_) || std::ranges::any_of(deferred_, has_any);
+}
+
 uint64_t TestLoop::next_timer_ns() const {
   return timers_.empty() ? UINT64_MAX : timers_.begin()->first.first;
 }
@@ -129,6 +134,15 @@ void TestWorld::run_for(uint64_t duration_ns) {
   run_until([] { return false; }, duration_ns);
 }
 
+void TestWorld::end_test() {
+  tamper = nullptr;
+  events_.clear();
+  for (const auto& [number, one] : hosts_) {
+    one->go_on();
+    one->reschedule();
+  }
+}
+
 TestHost* TestWorld::host(uint32_t number) const {
   const auto found = hosts_.find(number);
   return found == hosts_.end() ? nullptr : found->second;
@@ -158,24 +172,40 @@ TestHost::TestHost(TestWorld* world, uint32_t number, TestDisk* disk, uint32_t l
     : world_(world),
       number_(number),
       boot_nonce_(world->random().next()),
-      files_(disk, [this](std::function<bool()> operation) {
-        // Polled, so that a disk that hangs can be healed.
-        auto attempt = std::make_shared<std::function<void()>>();
-        *attempt = [this, operation, attempt, alive = alive_] {
-          if (!*alive) {
-            *attempt = nullptr;
-            return;
-          }
-          if (!operation()) return world_->after(kDiskNs, *attempt);
-          *attempt = nullptr;
-        };
-        world_->after(kDiskNs, *attempt);
-      }) {
+      files_(disk, [this](std::function<bool()> operation) { poll_disk(std::move(operation)); }) {
   for (uint32_t i = 0; i < loops; ++i) loops_.push_back(std::make_unique<TestLoop>(world, i));
 }
 
 TestHost::~TestHost() {
   *alive_ = false;
+}
+
+void TestHost::run_after(uint64_t delay_ns, std::function<void()> job) {
+  schedule(delay_ns, jobs_.insert(jobs_.end(), std::move(job)));
+}
+
+void TestHost::schedule(uint64_t delay_ns, Jobs::iterator job) {
+  world_->after(delay_ns, [this, job, alive = alive_] {
+    if (!*alive) return;
+    const std::function<void()> due = std::move(*job);
+    jobs_.erase(job);
+    due();
+  });
+}
+
+void TestHost::reschedule() {
+  for (auto job = jobs_.begin(); job != jobs_.end(); ++job) schedule(0, job);
+}
+
+// Polled, so that a disk that hangs can be healed.
+void TestHost::poll_disk(std::function<bool()> operation) {
+  run_after(kDiskNs, [this, operation = std::move(operation)] {
+    if (!operation()) poll_disk(operation);
+  });
+}
+
+bool TestHost::has_tasks() const {
+  return !jobs_.empty() || std::ranges::any_of(loops_, &TestLoop::has_tasks);
 }
 
 void TestHost::stop_amid_a_turn() {
@@ -215,9 +245,7 @@ bool TestHost::info(uint32_t number, PeerInfo* out) noexcept {
 }
 
 bool TestHost::submit(Task* task) noexcept {
-  world_->after(kWorkerNs, [task, alive = alive_] {
-    if (*alive) task->run();
-  });
+  run_after(kWorkerNs, [task] { task->run(); });
   return true;
 }
 

@@ -5,6 +5,7 @@
 
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <set>
@@ -38,6 +39,9 @@ class TestWorld {
   // Runs until `done` holds; false when it does not within `limit_ns` of the world's time.
   bool run_until(const std::function<bool()>& done, uint64_t limit_ns);
   void run_for(uint64_t duration_ns);
+  // Lets paused hosts continue, and drops messages in flight, `tamper` and the test's own events,
+  // which may refer to its local variables.
+  void end_test();
 
   void attach(uint32_t number, TestHost* host);
   // The process ends; peers learn of it by `reason`. Nothing of the host runs any more.
@@ -83,6 +87,7 @@ class TestLoop final : public Loop {
 
   // True when anything ran.
   bool turn();
+  bool has_tasks() const;
   uint64_t next_timer_ns() const;
   // The next turn's clock has been read.
   void hold_clock() { held_ns_ = world_->now_ns(); }
@@ -127,6 +132,10 @@ class TestHost final : public Host,
   void go_on() { stopped_ = false; }
   // What its disk and workers were asked to do is not done any more.
   void end() { *alive_ = false; }
+  // Whether anything is queued for a loop, a worker or the disk.
+  bool has_tasks() const;
+  // Schedules the work of its workers and its disk again, after the world has dropped its events.
+  void reschedule();
   void peer_up(TestHost* peer);
   void peer_down(uint32_t peer, PeerDown reason);
   void deliver(const PeerInfo& from, uint32_t channel, uint32_t route, Buffer payload);
@@ -157,6 +166,12 @@ class TestHost final : public Host,
   void request_shutdown(const char*) noexcept override {}
 
  private:
+  using Jobs = std::list<std::function<void()>>;
+
+  void run_after(uint64_t delay_ns, std::function<void()> job);
+  void schedule(uint64_t delay_ns, Jobs::iterator job);
+  void poll_disk(std::function<bool()> operation);
+
   uint64_t monotonic_ns() noexcept override { return world_->now_ns(); }
   uint64_t wall_ms() noexcept override { return world_->now_ns() / 1'000'000; }
   uint64_t next() noexcept override { return world_->random().next(); }
@@ -196,6 +211,7 @@ class TestHost final : public Host,
   bool stopped_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::vector<std::unique_ptr<TestLoop>> loops_;
+  Jobs jobs_;  // of the workers and the disk; kept after end(), so that they stay reachable
   TestFiles files_;
   std::map<uint32_t, PeerHandler*> handlers_;
   std::vector<std::pair<Loop*, PeerObserver*>> observers_;
