@@ -7,7 +7,6 @@ foreach(engine rocksdb lmdb)
   grey_add_harness_test(live_corruption_${engine} live_corruption_test.py LABELS cluster long-sample
                         ARGS --engine ${engine} --rounds 5)
 endforeach()
-grey_label_tests(rotating live_corruption_lmdb damage_kills_test)
 
 # The whole campaign: ninja damage_500
 add_custom_target(damage_500

@@ -115,8 +115,6 @@ class StartTest(ClusterTest):
     def try_start(self):
         self.node.start()
         wait_until(lambda: self.node.has_started() or not self.node.running(), PATIENCE_S, "a start or a refusal")
-        if not self.node.has_started():
-            self.node.wait_exit()
         return self.node.has_started()
 
 
@@ -146,7 +144,7 @@ class SingleNode(StartTest):
                 end()
             else:
                 refusals += 1
-                self.assertIn(self.node.kill(), STAYS_DOWN)
+                self.assertIn(self.node.wait_exit(), STAYS_DOWN)
                 self.assertEqual(self.state_of_files(), before, "a refused start changed the directory")
         return refusals
 
@@ -158,6 +156,7 @@ class SingleNode(StartTest):
     def keys_after_repair(self):
         status, output = run_greyd("--offline", "repair", "--config", self.node.config_file, "accept-loss")
         if not self.try_start():
+            self.assertIn(self.node.wait_exit(), STAYS_DOWN)
             self.assertNotEqual(status, 0, f"the node does not start after a successful repair: {output}")
             return set()
         self.cluster.wait_healthy()
