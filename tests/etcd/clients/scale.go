@@ -16,6 +16,7 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/golang/protobuf/proto"
 	"go.etcd.io/etcd/clientv3"
@@ -27,7 +28,8 @@ import (
 
 const prefix, objectBytes, putsPerTxn = "/registry/objects/", 2000, 100
 
-const writeAttempts = 10
+// For all writes of one run.
+const retryBudget = 8
 
 var ctx = context.Background()
 
@@ -72,6 +74,7 @@ func write(client *clientv3.Client, objects, changes int) {
 		text[i] = 'a' + byte(rand.Intn(26))
 	}
 	kv := clientv3.RetryKVClient(client)
+	var retries int32
 	inParallel(4, (changes+putsPerTxn-1)/putsPerTxn, func(batch int) {
 		var txn pb.TxnRequest
 		for number := batch * putsPerTxn; number < (batch+1)*putsPerTxn && number < changes; number++ {
@@ -81,11 +84,17 @@ func write(client *clientv3.Client, objects, changes int) {
 		}
 		// Loading at full speed can stall the storage engine for longer than a call's timeout.
 		_, err := kv.Txn(ctx, &txn)
-		for attempt := 1; attempt < writeAttempts && status.Code(err) == codes.Unavailable; attempt++ {
+		for status.Code(err) == codes.Unavailable {
+			if atomic.AddInt32(&retries, 1) > retryBudget {
+				log.Fatalf("the writes needed more than %d retries: %v", retryBudget, err)
+			}
 			_, err = kv.Txn(ctx, &txn)
 		}
 		check(err)
 	})
+	if retries != 0 || changes > putsPerTxn {
+		log.Printf("%d writes needed %d retries of at most %d", changes, retries, retryBudget)
+	}
 }
 
 // Counts the items of a RangeResponse. Decoding them would need as much memory again.
