@@ -4,7 +4,7 @@ import threading
 import time
 
 from etcd_fixture import PATIENCE_S, EtcdTest, Program, installed, main, retried, wait_until
-from gateway import prefix
+from gateway import RpcError, prefix
 from grpc_client import Connection
 from transports import TRANSPORTS, GrpcTransport, JsonTransport
 
@@ -93,8 +93,20 @@ class Locks(EtcdTest):
         holder = self.cluster.gateway(token=self.cluster.admin)
         holder.call("lock/lock", name=b"job", lease=holder.grant(600))
         slow = JsonTransport(holder.host, holder.port, token=secret)
+
+        def is_limited():
+            try:
+                slow.call("kv/range", key=b"other")
+            except RpcError as error:
+                self.assertIn("too many requests", str(error))
+                return True
+            return False
+
         with slow.start("lock/lock", name=b"job", lease=holder.grant(600)):
             wait_until(lambda: len(holder.items()) == 2, PATIENCE_S, "the candidate's key")
+            # After a success, the limit holds for a whole second.
+            wait_until(lambda: not is_limited() and is_limited(), PATIENCE_S, "the rate limit is reached")
+            self.assertEqual(len(holder.items()), 2)
         wait_until(lambda: len(holder.items()) == 1, PATIENCE_S, "its deletion")
 
     def test_the_queue_survives_its_leader(self):

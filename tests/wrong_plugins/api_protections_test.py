@@ -67,7 +67,9 @@ class Quick(Case):
         self.expect_note("access")
 
     def test_a_skipped_check_says_what_it_needs(self):
-        for found in self.check(0, "skipped", *PROTECTIONS, WRONG_API).values():
+        skipped = self.check(0, "skipped", *PROTECTIONS, WRONG_API)
+        self.assertEqual(skipped.keys(), MISSING.keys())
+        for found in skipped.values():
             self.assertRegex(found["text"], "pass --say-write|no integer option max_connections")
         found = self.check(0, "skipped", "--only=access", *LINES, WRONG_API)["access"]
         self.assertIn("an address of its own", found["text"])
