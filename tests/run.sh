@@ -151,7 +151,7 @@ run_tier() {
 
 require_a_match() {
   [ -n "$(test_names "${filter[@]}" -LE "$excluded")" ] ||
-    usage_error "no test name matches '$only', or it is not a regular expression; see --list --system"
+    usage_error "no test name matches '$only', or it is not a regular expression; see --list --long"
 }
 
 if [ "$list" = 1 ]; then

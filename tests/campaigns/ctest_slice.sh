@@ -7,6 +7,12 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 [[ $# -ge 2 && $2 =~ ^[0-9]+/[0-9]+$ ]] || { echo "usage: ${0##*/} PRESET K/N CTEST-FILTER..." >&2; exit 2; }
 preset=$1
 filter=(-I "${2%/*},,${2#*/}" "${@:3}")
+# ctest would run the whole selection for a slice that is empty.
+count=$(ctest --test-dir "build/$preset" -N "${@:3}" | sed -n 's/^Total Tests: //p')
+if ((count > 0 && ${2%/*} > count)); then
+  echo "Slice $2 of $count tests is empty"
+  exit
+fi
 report=$(mktemp)
 trap 'rm -f "$report"' EXIT
 

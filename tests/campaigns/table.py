@@ -59,7 +59,7 @@ def build(name: str, minutes: float, command: str, needs: Sequence[str] = ()) ->
 
 
 BUILDS = [
-    build("product", 11, "packaging/build.sh --preset release installable greysim grey_bench"),
+    build("product", 11, "packaging/build.sh --preset release installable greyd_next grey_bench grey_judge"),
     build("tests", 20, "packaging/build.sh --preset release all", ["build-product"]),
     *(build(version, 10, f"tests/campaigns/build_released.sh {commit}") for version, (commit, _) in RELEASES.items()),
     build("asan", 15, "packaging/build.sh --preset asan product"),

@@ -34,7 +34,7 @@ import unittest
 import urllib.parse
 
 from case_selection import SELECTIONS, SelectingProgram, alone, quick  # noqa: F401 (tests import the marks from here)
-from processes import SANITIZER_REPORT, kill_all, start_process, take_crashes
+from processes import CRASHES, SANITIZER_REPORT, kill_all, start_process, take_crashes
 from retries import RetryLog
 
 SOURCE_DIR = os.path.realpath(os.path.join(os.path.dirname(__file__), "..", ".."))
@@ -348,11 +348,12 @@ class Client:
 # Processes
 
 
-def run_greyd(*arguments, greyd=None, env=None, limit_s=PATIENCE_S):
+def run_greyd(*arguments, greyd=None, env=None, limit_s=PATIENCE_S, may_crash=False):
     """Runs greyd to its end: (exit status, output)."""
     done = subprocess.run([greyd or Settings.greyd(), *arguments], stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=env,
                           timeout=limit_s, check=False)
+    assert may_crash or done.returncode not in CRASHES, f"greyd crashed ({done.returncode}): {done.stdout}"
     return done.returncode, done.stdout
 
 

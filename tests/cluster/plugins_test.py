@@ -191,7 +191,7 @@ class Faulty(PluginTest):
                                 ("breaks-promise", "plugin faulty: its descriptor declares grey.metrics/1")):
             with self.subTest(fault):
                 self.write_config(fault)
-                status, output = run_greyd("--config", self.node.config_file, greyd=self.greyd)
+                status, output = run_greyd("--config", self.node.config_file, greyd=self.greyd, may_crash=True)
                 self.assertNotEqual(status, 0)
                 self.assertIn(sentence, output)
 

@@ -239,18 +239,18 @@ def main():
     set_up(known, watchdog_s=60 * known.rounds + 300)
     print(f"seed {known.seed}", flush=True)
     campaign = Campaign(known.seed, known.engine)
-    kept = True
+    failed = True
     try:
         campaign.begin()
         for number in range(known.first, known.first + known.rounds):
             campaign.round(number)
-        kept = known.keep
+        failed = False
     except Wrong as error:
         print(f"WRONG in round {error}", flush=True)
     finally:
         campaign.report()
-        campaign.cluster.close(keep=kept)
-    return 1 if kept and not known.keep else 0
+        campaign.cluster.close(keep=failed or known.keep)
+    return int(failed)
 
 
 if __name__ == "__main__":

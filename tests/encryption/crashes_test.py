@@ -63,6 +63,7 @@ class Crashes(EncryptionTest):
         """Repeats operation(step) on the saved directory until it ends before that step."""
         cluster, node = self.cluster, self.node
         key, written = cluster.key, cluster.written
+        self.max_retried_requests += 0 if Settings.sample else MAX_STEPS  # the first read after each restart
         node.allowed_exits = {-signal.SIGKILL}  # at a crash point
         self.points.control, self.points.paths = Path(cluster.directory, "crash-step"), paths
         for count, step in enumerate(itertools.count(1, stride)):

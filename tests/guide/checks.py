@@ -7,6 +7,8 @@ from differences import BESIDE, LATER, NODES
 
 HEALTHY_WITHIN_S = 30
 ALERT = "GreyLeaderFlapping"
+# systemd logs no exit with status 0. 65 and 78 are refused starts, which the page's own commands report.
+UNEXPECTED_EXIT = re.compile(r"Main process exited, code=(?!exited, status=(65|78)/).*|Scheduled restart job.*")
 
 
 def wait_until(condition, limit_s, what):
@@ -91,7 +93,8 @@ class Checks:
         """systemd restarts a node that crashes, so the cluster is soon healthy again."""
         for name in NODES + LATER:
             journal = self._machines[name].check("journalctl --no-pager --unit greyd")
-            if crash := re.search(r"Main process exited, code=(killed|dumped).*|Scheduled restart job.*", journal):
+            assert name not in NODES or "[greyd] started" in journal, f"{name} has no journal of greyd:\n{journal}"
+            if crash := UNEXPECTED_EXIT.search(journal):
                 raise AssertionError(f"greyd crashed on {name}:\n{journal[:crash.end()][-5000:]}")
 
     def _not_healthy(self):

@@ -102,6 +102,7 @@ class Testbed:
         self._loops = loops
         self._cluster: EtcdCluster | None = None
         self._stored: set[Dataset] = set()
+        self._has_failed = False  # an entry, on the current cluster
 
     @property
     def cluster(self) -> EtcdCluster:
@@ -127,10 +128,11 @@ class Testbed:
         return Writer(self.nodes[0], self.ports["etcd"])
 
     def close(self) -> None:
-        if self._cluster:
-            self._cluster.close(keep=Settings.keep)
-        self._cluster = None
+        cluster, self._cluster = self._cluster, None
         self._stored.clear()
+        if cluster:
+            cluster.close(keep=Settings.keep or self._has_failed)
+        self._has_failed = False
 
     def leased(self, keys: int) -> str:
         node = self.nodes[0]
@@ -150,6 +152,7 @@ class Testbed:
         except (AssertionError, Unanswered, OSError, RpcError) as error:
             result.problems.append(f"{type(error).__name__}: {error}")
         result.problems += [f"{node.id} has exited" for node in self.nodes if not node.running()]
+        self._has_failed = self._has_failed or bool(result.problems)
         if entry.destroys:
             self._stored -= set(entry.needs)
         if not result.released or max(result.peaks_mib, default=MAX_PEAK_MIB) >= MAX_PEAK_MIB:

@@ -33,7 +33,10 @@ class Writer:
             with RespClient(self._node.redis_port) as client:
                 for part in request:
                     client.socket.sendall(part)
-                return not isinstance(client.read(), RedisError)
+                reply = client.read()
+            if isinstance(reply, RedisError):
+                assert reply.code in ("TRYAGAIN", "UNCERTAIN", "CLUSTERDOWN"), f"cannot store the test data: {reply}"
+            return not isinstance(reply, RedisError)
 
         for request in requests:
             wait_until(lambda: succeeds(request), PATIENCE_S, "the test data is stored", 0.2)
