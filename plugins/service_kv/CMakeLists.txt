@@ -38,8 +38,7 @@ target_link_libraries(service_kv_testing PUBLIC service_kv_objects storage_memor
 target_compile_options(service_kv_testing PRIVATE $<$<NOT:$<CONFIG:Debug>>:-Og>)
 
 list(FILTER tests INCLUDE REGEX "_test\\.cc$")
-# Apart from the service, so that CI's sanitizer build stays small.
-grey_add_test(service_kv_jobs_test LABELS unit asan LIBRARIES grey::testkit_sim
+grey_add_test(service_kv_jobs_test LABELS unit LIBRARIES grey::testkit_sim
   SOURCES runtime/jobs_test.cc runtime/engine_pages.cc runtime/loops.cc runtime/scope.cc)
 target_include_directories(service_kv_jobs_test PRIVATE .)
 grey_add_test(service_kv_encryption_test SOURCES encryption/encryption_test.cc
@@ -54,6 +53,3 @@ list(REMOVE_ITEM tests ${shard_tests})
 grey_add_test(service_kv_shard_test SOURCES ${shard_tests} LIBRARIES service_kv_testing LABELS unit quick)
 grey_add_test(service_kv_keyspace_test SOURCES ${keyspace_tests} LIBRARIES service_kv_testing LABELS unit)
 grey_add_test(service_kv_test SOURCES ${tests} LIBRARIES service_kv_testing)
-# The fixture abandons the memory of the nodes that it kills.
-set_tests_properties(service_kv_shard_test service_kv_keyspace_test service_kv_test
-  PROPERTIES ENVIRONMENT ASAN_OPTIONS=detect_leaks=0)

@@ -186,7 +186,7 @@ TEST_F(BackupTest, WritesGoOnWithoutARelease) {
   EXPECT_EQ(answer.calls, 0);
   world.run_for(150);
   EXPECT_EQ(answer.code, KvCode::ok);
-  taker.backup.detach();
+  testing::bury(std::move(taker.backup));
 }
 
 TEST_F(BackupTest, ALeaderThatChangesAmidTheCutCostsAnotherAttempt) {

@@ -137,12 +137,7 @@ TEST_F(SessionServiceTest, AStopLeavesATriedWriteUnknown) {
   make_with_distant_client();
   Answer answer;
   submit_and_cut(request(1, "value"), &answer);
-  Stopped stopped;
-  servers[2]->plugin->stop(&stopped);
-  ASSERT_TRUE(world.run_until([&] { return stopped.done; }));
-  (void)servers[2]->kv.detach();
-  servers[2]->service = {};
-  (void)servers[2]->plugin.detach();
+  servers[2]->stop();
   EXPECT_EQ(answer.calls, 1);
   EXPECT_EQ(answer.code, KvCode::unknown_outcome);
 }

@@ -66,7 +66,7 @@ TEST_F(ServiceTest, AnEngineForShorterKeysThanAreAllowedIsRefusedAtTheStart) {
   EXPECT_EQ(server.start(1, &error).code, StatusCode::failed_precondition);
   EXPECT_STREQ(error.text,
                "limits.key is 32768 bytes, but the storage engine supports at most 501");
-  server.kill();
+  server.stop();
 }
 
 // Until it is flushed, the consensus log must keep it.
@@ -430,14 +430,8 @@ TEST_F(ServiceTest, StopAnswersEverythingExactlyOnce) {
   submit(2, request_for(KvOperation::put, "other", "value"), &forwarded);
   world.run_for(20);
   submit(1, request_for(KvOperation::get, "key", ""), &read);
-  for (const uint32_t server : {0u, 1u}) {
-    Stopped stopped;
-    servers[server]->plugin->stop(&stopped);
-    ASSERT_TRUE(world.run_until([&] { return stopped.done; }));
-    (void)servers[server]->kv.detach();
-    servers[server]->service = {};
-    (void)servers[server]->plugin.detach();
-  }
+  servers[0]->stop();
+  servers[1]->stop();
   EXPECT_EQ(proposed.calls, 1);
   EXPECT_EQ(proposed.code, KvCode::unknown_outcome);
   EXPECT_EQ(forwarded.calls, 1);

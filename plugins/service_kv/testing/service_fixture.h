@@ -102,13 +102,9 @@ struct Server {
     return plugin->start(error);
   }
   // As kill -9: nothing is told.
-  void kill() {
-    consensus.reset();
-    node.kill();
-    (void)plugin.detach();
-    (void)kv.detach();
-    (void)service.detach();
-  }
+  void kill();
+  // Stops the plugin, waits for it, and releases it.
+  void stop();
   Loop* loop(uint32_t index = 0) { return node.host->loop(index); }
 
   Decree* decree;
@@ -143,19 +139,8 @@ struct ServiceTest : ::testing::Test {
     world.run_for(100);
   }
   // What a test leaves under way is answered here.
-  void TearDown() override {
-    for (auto& server : servers) {
-      if (!server->plugin) continue;
-      Stopped stopped;
-      server->plugin->stop(&stopped);
-      EXPECT_TRUE(world.run_until([&] { return stopped.done; }));
-    }
-    for (auto& server : servers) {
-      server->kv = {};
-      server->service = {};
-      server->plugin = {};
-    }
-  }
+  void TearDown() override;
+  ~ServiceTest() override;
 
   static KvRequest request_for(KvOperation operation, std::string_view key,
                                std::string_view value) {

@@ -20,8 +20,8 @@ class TestTimer final : public Implements<Timer> {
   ~TestTimer() { state_->task = nullptr; }
   void arm(uint64_t deadline_ns) noexcept override {
     const uint64_t round = ++state_->round;
-    world_->at(std::max(deadline_ns, world_->now_ns), [state = state_, round, loop = loop_] {
-      if (loop->dead || !state->task || state->round != round) return;
+    loop_->at(std::max(deadline_ns, world_->now_ns), [state = state_, round, loop = loop_] {
+      if (!state->task || state->round != round) return;
       state->task->run();
       loop->turn();
     });
@@ -36,35 +36,6 @@ class TestTimer final : public Implements<Timer> {
   World* world_;
   TestLoop* loop_;
   std::shared_ptr<State> state_;
-};
-
-class MemoryFile final : public Implements<File> {
- public:
-  MemoryFile(std::string* bytes, Status* result) : bytes_(bytes), result_(result) {}
-  Status size(uint64_t* size) noexcept override {
-    *size = bytes_->size();
-    return ok_status();
-  }
-  Status read(uint64_t offset, uint8_t* into, uint64_t size, uint64_t* got) noexcept override {
-    *got = bytes_->copy(reinterpret_cast<char*>(into), size, offset);
-    return ok_status();
-  }
-  Status write(uint64_t offset, ByteView bytes) noexcept override {
-    bytes_->resize(std::max<size_t>(bytes_->size(), offset + bytes.size));
-    bytes_->replace(offset, bytes.size, text_of(bytes));
-    return *result_;
-  }
-  Status truncate(uint64_t size) noexcept override {
-    bytes_->resize(size);
-    return ok_status();
-  }
-  Status sync() noexcept override { return ok_status(); }
-  void submit_write(uint64_t, const ByteView*, uint32_t, uint32_t, Completion*) noexcept override {}
-  void submit_read(uint64_t, uint8_t*, uint64_t, uint64_t*, Completion*) noexcept override {}
-
- private:
-  std::string* bytes_;
-  Status* result_;
 };
 
 class SumInstrument final : public testkit::Service<Instrument> {
@@ -107,9 +78,17 @@ void World::run_for(uint64_t ms) {
   now_ns = limit_ns;
 }
 
-void TestLoop::post(Task* task) noexcept {
-  world_->soon([this, task] {
+void TestLoop::at(uint64_t time_ns, std::function<void()> event) {
+  world_->at(time_ns, [this, kept = events_.insert(events_.end(), std::move(event))] {
     if (dead) return;
+    const std::function<void()> due = std::move(*kept);
+    events_.erase(kept);
+    due();
+  });
+}
+
+void TestLoop::post(Task* task) noexcept {
+  at(world_->now_ns, [this, task] {
     task->run();
     turn();
   });
@@ -135,25 +114,6 @@ void TestLoop::turn() {
 
 Timer* TestLoop::make_timer(Task* task) noexcept {
   return new TestTimer(world_, this, task);
-}
-
-Status TestFiles::open(const char* path, uint32_t flags, File** out) noexcept {
-  if (!(flags & kFileCreate) && !content.contains(path)) return make_status(StatusCode::not_found);
-  *out = new MemoryFile(&content[path], &write_result);
-  return ok_status();
-}
-Status TestFiles::remove(const char* path) noexcept {
-  content.erase(path);
-  return ok_status();
-}
-Status TestFiles::rename(const char* from, const char* to) noexcept {
-  content[to] = content[from];
-  content.erase(from);
-  return ok_status();
-}
-Status TestFiles::free_bytes(uint64_t* bytes) noexcept {
-  *bytes = 1 << 30;
-  return ok_status();
 }
 
 void Network::cut(const std::string& a, const std::string& b) {
@@ -296,12 +256,17 @@ struct TestHost::Parts {
     explicit W(TestNode* node) : node_(node) {}
     bool submit(Task* task) noexcept override {
       World* world = node_->network->world;
-      world->at(world->now_ns + node_->work_ns, [task] { task->run(); });
+      const auto queued = queue_.insert(queue_.end(), task);
+      world->at(world->now_ns + node_->work_ns, [this, task, queued] {
+        queue_.erase(queued);
+        task->run();
+      });
       return true;
     }
 
    private:
     TestNode* node_;
+    std::list<Task*> queue_;  // keeps a killed node's tasks reachable
   };
   class C final : public testkit::Service<Clock> {
    public:
@@ -478,7 +443,7 @@ void TestNode::boot(uint32_t loops) {
 
 void TestNode::kill() {
   for (auto& loop : host->loops) loop->dead = true;
-  killed_.push_back(std::move(host));
+  bury(std::move(host));  // events may still refer to it
   for (auto& [other, node] : network->nodes) {
     if (node->host) node->host->test_peers.update();
   }

@@ -4,6 +4,7 @@
 #define GREY_SERVICE_KV_TESTING_H_
 
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <set>
@@ -16,6 +17,7 @@
 #include "grey/peers.h"
 #include "grey/storage.h"
 #include "grey/testkit/service.h"
+#include "testing/graveyard.h"
 
 namespace grey::kv::testing {
 
@@ -45,6 +47,8 @@ class TestLoop final : public testkit::Service<Loop> {
   void defer(TurnPhase phase, Task* task) noexcept override;
   Timer* make_timer(Task* task) noexcept override;
   void turn();
+  // A dead loop keeps the event instead of running it, so that what it refers to stays reachable.
+  void at(uint64_t time_ns, std::function<void()> event);
   bool dead = false;         // its process was killed: nothing runs any more
   uint64_t turn_age_ns = 0;  // how long its process stood still since its turn has read the clock
 
@@ -52,6 +56,7 @@ class TestLoop final : public testkit::Service<Loop> {
   World* world_;
   const uint32_t index_;
   std::vector<Task*> deferred_[3];
+  std::list<std::function<void()>> events_;
   bool turn_due_ = false;
 };
 
@@ -174,9 +179,6 @@ class TestNode {
   uint64_t random_state;
   uint64_t work_ns = 0;  // how long a task of the workers takes
   Status join_result = ok_status();
-
- private:
-  std::vector<std::unique_ptr<TestHost>> killed_;  // events may still refer to them
 };
 
 }  // namespace grey::kv::testing

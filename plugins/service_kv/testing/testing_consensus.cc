@@ -70,8 +70,7 @@ Decree::Truth& TestGroup::truth() {
 void TestGroup::run_soon(std::function<void()> event) {
   World* world = consensus_->decree->world;
   TestLoop* loop = consensus_->host()->loops[loop_].get();
-  world->at(world->now_ns + 50'000, [self = Ref<TestGroup>::share(this), loop, event] {
-    if (loop->dead) return;
+  loop->at(world->now_ns + 50'000, [self = Ref<TestGroup>::share(this), loop, event] {
     event();
     loop->turn();
   });
@@ -169,8 +168,12 @@ void TestGroup::read_index(uint64_t timeout_ns, ReadDone* done) noexcept {
   } else if (!consensus_->decree->readable) {
     run_soon([done] { done->readable(make_status(StatusCode::not_leader)); });
   } else if (truth().leader == 0 || consensus_->behind) {
-    world->at(world->now_ns + timeout_ns,
-              [done] { done->readable(make_status(StatusCode::timed_out)); });
+    stalled_reads_[++stalled_count_] = done;
+    const auto time_out = [self = Ref<TestGroup>::share(this), id = stalled_count_] {
+      const auto read = self->stalled_reads_.extract(id);
+      if (read) read.mapped()->readable(make_status(StatusCode::timed_out));
+    };
+    consensus_->host()->loops[loop_]->at(world->now_ns + timeout_ns, time_out);
   } else {
     reads_.push_back({truth().committed.size(), done});
     catch_up();
@@ -227,7 +230,7 @@ void TestGroup::transfer(uint32_t node, Completion* done) noexcept {
   const Status refuse = decree->refuse_transfer;
   if (!refuse.ok()) return run_soon([done, refuse] { done->complete(refuse); });
   ++decree->transfers;
-  if (decree->hold_transfers) return;
+  if (decree->hold_transfers) return held_transfers_.push_back(done);
   run_soon([this, decree, node, done] {
     if (node != 0) decree->lead(number_, node);
     done->complete(ok_status());
@@ -260,6 +263,12 @@ void TestGroup::stop(Completion* done) noexcept {
       ReadDone* read = reads_.front().done;
       reads_.pop_front();
       read->readable(make_status(StatusCode::cancelled));
+    }
+    for (const auto& [id, read] : std::exchange(stalled_reads_, {})) {
+      read->readable(make_status(StatusCode::cancelled));
+    }
+    for (Completion* held : std::exchange(held_transfers_, {})) {
+      held->complete(make_status(StatusCode::cancelled));
     }
     done->complete(ok_status());
   });

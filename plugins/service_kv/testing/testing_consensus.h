@@ -36,7 +36,7 @@ class Decree {
   uint64_t timestamp_ms = 1;    // of entries from now on
   bool no_space = false;        // what a group's status says
   Status refuse = ok_status();  // with what a leader refuses proposals
-  bool hold_transfers = false;  // they never end
+  bool hold_transfers = false;  // they end only when the group stops
   Status refuse_transfer = ok_status();
   uint32_t transfers = 0;                                  // begun
   std::map<uint32_t, std::pair<uint32_t, uint64_t>> kept;  // by group: the node, for how long
@@ -102,6 +102,9 @@ class TestGroup final : public Implements<Group>, private Completion {
   std::deque<Pending> pending_;              // proposed, not committed
   std::map<uint64_t, Proposal*> proposals_;  // committed, by index
   std::deque<Read> reads_;
+  std::map<uint64_t, ReadDone*> stalled_reads_;  // they time out
+  uint64_t stalled_count_ = 0;
+  std::vector<Completion*> held_transfers_;
   std::vector<CommittedEntry> applying_;
   uint64_t current_at_ns_ = 0;
   bool stopped_ = false;
