@@ -152,11 +152,19 @@ class RangeCall final : public UnaryCall {
                       Responded done) {
     if (!queue_) return submit({&range, 1}, consistency, std::move(done), flags);
     auto start = [=, this, done = std::move(done)](const ListQueue::Turn& turn) {
+      set_queued(false);
       is_admitted_ = true;
       const auto responded = [turn, done](const KvVersionedResponse& response) { done(response); };
       submit({&range, 1}, consistency, responded, flags);
     };
+    set_queued(true);
     queue_->wait(setting().loop, place_, setting().load->memory.get(), std::move(start));
+  }
+
+  // The session must not mistake a list that waits for a turn for a slow client.
+  void set_queued(bool is_queued) {
+    if (std::exchange(is_queued_, is_queued) == is_queued) return;
+    setting().load->queued_lists += is_queued ? 1 : -1;
   }
 
   void read_first_part() {
@@ -189,6 +197,7 @@ class RangeCall final : public UnaryCall {
     retry_ = nullptr;
     waits_for_probe_ = false;
     if (queue_) queue_->cancel(place_);
+    set_queued(false);
     drop_kept();
   }
 
@@ -364,6 +373,7 @@ class RangeCall final : public UnaryCall {
   uint64_t place_ = 0;          // in that queue
   uint64_t waits_since_ns_ = 0;
   bool waits_for_probe_ = false;
+  bool is_queued_ = false;
   bool is_admitted_ = false;  // it has had a turn
   bool is_reading_first_ = false;
   bool is_sending_ = false;

@@ -210,6 +210,22 @@ TEST_F(ConcurrentListsTest, StalledReadersHoldNoTurns) {
   EXPECT_EQ(service.requests.size(), kTurns);
 }
 
+TEST_F(ConcurrentListsTest, AConnectionThatWaitsForATurnIsNotASlowClient) {
+  service.range_value.assign(1200 * kKiB, 'v');
+  start_lists(&grpc, 1);
+  serve_reads(1);
+  for (size_t i = 0; i < 3 * kTurns; ++i) start_lists(&connect<Http2Client>(), 1);
+  Http2Client& waiting = connect<Http2Client>();
+  start_lists(&waiting, 1, R"({"key":"Yg==","range_end":"eg=="})");
+  service.respond(service.requests.size() - 1);  // it keeps this first part
+  settle();
+  occupy(200 * kMiB);
+  connect<Http2Client>().call("KV/Put",
+                              R"({"key":"YQ==","value":")" + std::string(kMiB, 'A') + "\"}");
+  pass_ms(3900);
+  EXPECT_TRUE(waiting.is_connected());
+}
+
 TEST_F(ConcurrentListsTest, AReadThatHangsLosesItsTurn) {
   start_lists(&grpc, kTurns);
   serve_reads(kTurns);

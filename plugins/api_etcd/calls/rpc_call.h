@@ -62,6 +62,7 @@ struct Caller {
 struct ClientLoad {
   Ref<MemoryAccount> memory;
   uint32_t requests = 0;      // in the service
+  uint32_t queued_lists = 0;  // waiting for a turn
   uint64_t listed_bytes = 0;  // of the parts that its lists keep
   uint64_t renewals = 0;      // that its streams have started and not yet reported
   uint64_t queued_bytes = 0;  // of the messages that its streams have yet to serve

@@ -125,7 +125,8 @@ void Session::check_time(uint64_t now_ns) {
   client_.report_load();
   const uint64_t transferred = received_bytes_ + client_.sent_bytes();
   const uint64_t progress = transferred - std::exchange(transferred_at_check_, transferred);
-  const bool waits_for_client = client_.load()->requests == 0 || client_.memory()->is_paused() != 0;
+  const bool waits_for_node = client_.load()->requests != 0 || client_.load()->queued_lists != 0;
+  const bool waits_for_client = !waits_for_node || client_.memory()->is_paused() != 0;
 
   const bool is_slow = waits_for_client && progress < kSlowClientBytes;
   slow_checks_ = is_slow ? slow_checks_ + 1 : 0;
