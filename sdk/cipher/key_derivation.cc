@@ -1,6 +1,7 @@
 #include "grey/cipher/key_derivation.h"
 
 #include <openssl/core_names.h>
+#include <openssl/crypto.h>
 #include <openssl/kdf.h>
 #include <openssl/params.h>
 
@@ -12,6 +13,11 @@
 
 namespace grey::cipher {
 namespace {
+
+// RocksDB's threads derive keys, and end only after the exit handlers have run. OpenSSL must still
+// be there to free their state. Only the first initialization in a process can ask for that.
+[[maybe_unused]] const int kOpenSslOutlivesThreads =
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
 
 OSSL_PARAM octets(const char* name, const void* data, uint64_t size) {
   return OSSL_PARAM_construct_octet_string(name, const_cast<void*>(size == 0 ? "" : data), size);
