@@ -1,5 +1,6 @@
 #include "testing/relay_group.h"
 
+#include <new>
 #include <utility>
 
 namespace grey::raft::testing {
@@ -55,24 +56,26 @@ class RelayGroup final : public Implements<Group> {
   Object* query(const char* id) noexcept override { return group_->query(id); }
   uint32_t loop_index() noexcept override { return group_->loop_index(); }
   void propose(const BufferRef* payload, grey::Proposal* proposal) noexcept override {
-    group_->propose(payload, new ProposalRelay(proposal, state_));
+    group_->propose(payload, new (std::nothrow) ProposalRelay(proposal, state_));
   }
   void read_index(uint64_t timeout_ns, ReadDone* done) noexcept override {
-    group_->read_index(timeout_ns, new ReadRelay(done, state_));
+    group_->read_index(timeout_ns, new (std::nothrow) ReadRelay(done, state_));
   }
   void status(GroupStatus* out) noexcept override { group_->status(out); }
   uint32_t replicas(ReplicaStatus* out, uint32_t capacity) noexcept override {
     return group_->replicas(out, capacity);
   }
   void transfer(uint32_t node_number, Completion* done) noexcept override {
-    group_->transfer(node_number, new CompletionRelay(done, state_));
+    group_->transfer(node_number, new (std::nothrow) CompletionRelay(done, state_));
   }
   void keep_leadership(uint64_t for_ns) noexcept override { group_->keep_leadership(for_ns); }
   void reconfigure(const ReplicaPlacement* replicas, uint32_t count,
                    Completion* done) noexcept override {
-    group_->reconfigure(replicas, count, new CompletionRelay(done, state_));
+    group_->reconfigure(replicas, count, new (std::nothrow) CompletionRelay(done, state_));
   }
-  void stop(Completion* done) noexcept override { group_->stop(new CompletionRelay(done, state_)); }
+  void stop(Completion* done) noexcept override {
+    group_->stop(new (std::nothrow) CompletionRelay(done, state_));
+  }
   void set_quorums(uint32_t write_quorum, uint32_t read_quorum) noexcept override {
     group_->set_quorums(write_quorum, read_quorum);
   }

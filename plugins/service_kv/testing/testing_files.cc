@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <new>
 
 #include "testing/testing.h"
 
@@ -38,7 +39,7 @@ class MemoryFile final : public Implements<File> {
 
 Status TestFiles::open(const char* path, uint32_t flags, File** out) noexcept {
   if (!(flags & kFileCreate) && !content.contains(path)) return make_status(StatusCode::not_found);
-  *out = new MemoryFile(&content[path], &write_result);
+  *out = new (std::nothrow) MemoryFile(&content[path], &write_result);
   return ok_status();
 }
 Status TestFiles::remove(const char* path) noexcept {
