@@ -74,7 +74,7 @@ CTEST = [
     Campaign("system-tests", 30, ["tests/run.sh --system --no-skips --no-asan --no-machines"], ["build-tests"]),
     Campaign("system-packages", 15, ctest(1, "-L", "packages|guide", "-LE", "extended|rotating"), ["build-tests"],
              group="machines"),
-    *parts("extended-mutants", ctest(12, "-L", "extended", "-R", "^sim_finds_"), 3, minutes=15),
+    Campaign("extended-mutants", 12, ctest(2, "-L", "extended", "-R", "^sim_finds_")),
     *parts("extended-others", ctest(9, "-L", "extended", "-LE", "packages|guide", "-E", "^sim_finds_"), 3, minutes=20),
     Campaign("extended-packages", 30, ctest(1, "-L", "extended|rotating", "-L", "packages|guide"), group="machines"),
     *parts("rotation", ctest(6, "-L", "rotating", "-LE", "extended|packages|guide"), 2, minutes=12),

@@ -57,7 +57,7 @@ grey_add_test(greysim_checkers_test
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(GREY_SIM_PLUGIN_FILES $<TARGET_FILE_DIR:consensus_raft>)
 # Finding these takes many seeds, so they run only with --long. The others rotate through CI.
-set(GREY_SIM_RARE_MUTANTS)
+set(GREY_SIM_RARE_MUTANTS expired_key_hides_folder opens_by_target split_reorders_writes)
 include(mutants.cmake)
 
 function(grey_add_sim_test name program)
