@@ -1,8 +1,10 @@
 #include "calls/range_call.h"
 
+#include <array>
 #include <boost/json.hpp>
 
 #include "calls/list_admission.h"
+#include "grey/common/memory_hold.h"
 #include "testing/session_fixture.h"
 
 namespace grey::etcd {
@@ -220,9 +222,16 @@ TEST_F(ConcurrentListsTest, AConnectionThatWaitsForATurnIsNotASlowClient) {
   service.respond(service.requests.size() - 1);  // it keeps this first part
   settle();
   occupy(200 * kMiB);
-  connect<Http2Client>().call("KV/Put",
-                              R"({"key":"YQ==","value":")" + std::string(kMiB, 'A') + "\"}");
-  pass_ms(3900);
+  // One account may overdraw the budget. While another is refused, slow clients are disconnected.
+  const std::array accounts = {open_account(), open_account()};
+  MemoryHold overdrawn, starved;
+  overdrawn.open(accounts[0].get());
+  starved.open(accounts[1].get());
+  ASSERT_TRUE(overdrawn.try_resize_first(2 * kMiB));
+  for (int i = 0; i < 7; ++i) {
+    ASSERT_FALSE(starved.try_resize_first(2 * kMiB));
+    pass_ms(550);
+  }
   EXPECT_TRUE(waiting.is_connected());
 }
 
