@@ -23,6 +23,7 @@ import harness
 from access_fixture import PATIENCE_S, AccessCluster, AccessNode, AccessTest
 from certificates import ClientTls, openssl
 from harness import Loopback, Ports, Settings, wait_until
+from processes import start_process
 
 DOMAIN = "grey.test"
 FOREIGN_HOST = "rebinding.test"  # leads to the nodes in the browser, but is no member's name
@@ -123,7 +124,7 @@ class Browser:
         self._directory = tempfile.mkdtemp(prefix="grey-browser-", dir="/var/tmp")
         port = Ports.take()
         environment = {"PATH": os.environ["PATH"], "HOME": self._directory, "TMPDIR": self._directory}
-        self._chromedriver = harness.start_process(["chromedriver", f"--port={port}"], subprocess.DEVNULL, environment)
+        self._chromedriver = start_process(["chromedriver", f"--port={port}"], subprocess.DEVNULL, environment)
         wait_until(lambda: self._is_listening(port), PATIENCE_S, "chromedriver listens")
         options = webdriver.ChromeOptions()
         options.binary_location = str(shutil.which("chromium"))
