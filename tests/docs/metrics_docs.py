@@ -20,6 +20,7 @@ HEAD = """# Metrics reference
 Generated from a running node by `tests/docs/metrics_docs.py`; do not edit. [Observability](observability.md) explains
 what to alert on. `grey_resp_*` requires the Redis port and `grey_tls_*` requires TLS. Some series appear on first use.
 `grey_encryption_*` requires [encryption at rest](encryption.md).
+`grey_etcd_*` is served on the [etcd port](etcd.md), not on the metrics port.
 
 | Metric | Type | Labels | Description |
 |---|---|---|---|
@@ -57,6 +58,8 @@ def scrape_all(node: Node, etcd_port: int) -> dict[str, str]:
                         {"Content-Type": "application/json"})
             etcd.request("POST", "/v3/kv/put", '{"key":"YQ=="}')
             rows.update(table_rows(metrics.request("GET", "/metrics").body.decode()))
+            of_etcd_port = table_rows(etcd.request("GET", "/metrics").body.decode())
+            rows.update({name: row for name, row in of_etcd_port.items() if name.startswith("grey_")})
         return expected <= rows.keys()
 
     wait_until(complete, 30, lambda: f"the node exports {sorted(expected - rows.keys())}", interval_s=0.5)
