@@ -2,6 +2,7 @@
 """Runs the examples of the user-facing pages, each against a new cluster laid out like the quickstart's."""
 import os
 import re
+import signal
 import sys
 from pathlib import Path
 
@@ -24,6 +25,7 @@ class Examples(ClusterTest):
         for node in cluster.nodes:
             (build / "quickstart" / f"{node.id}.pid").write_text(str(node.process.pid))
             (build / "quickstart" / f"{node.id}.yaml").symlink_to(node.config_file)
+        cluster.nodes[2].process.expected_exits.add(-signal.SIGKILL)  # getting-started.md kills this node
         return cluster
 
     def check(self, page, languages=("console", "bash")):

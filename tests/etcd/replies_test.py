@@ -77,7 +77,8 @@ class Comparison(EtcdTest):
         client = self.start_cluster()
         members, etcd = self.start_etcd_members()
         client.put("a", "1")
-        self.assertLessEqual({name.split("{")[0] for name in metrics(client) if "_handling_" not in name
+        borrowed = [name for name in metrics(client) if not name.startswith("grey_")]
+        self.assertLessEqual({name.split("{")[0] for name in borrowed if "_handling_" not in name
                               and "sent_failures" not in name}, {name.split("{")[0] for name in metrics(etcd)})
         for alive in (3, 2, 1):
             if alive < 3:
