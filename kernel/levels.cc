@@ -2,6 +2,6 @@
 
 namespace greyd {
 
-constinit const LevelRange kLevels{1, 5};
+constinit const LevelRange kLevels{1, 6};
 
 }  // namespace greyd

@@ -3,6 +3,6 @@
 
 namespace greyd {
 
-constinit const LevelRange kLevels{1, 6};
+constinit const LevelRange kLevels{1, 7};
 
 }  // namespace greyd

@@ -33,7 +33,7 @@ class Levels(ClusterTest):
             self.restart(nodes[0], newer)
             self.restart(nodes[2], newer)
             status, output = greyctl(nodes[1], "cluster", "status")
-            self.assertIn("all nodes support feature level 6, but the cluster is at level 5", output)
+            self.assertIn("all nodes support feature level 7, but the cluster is at level 6", output)
             as_documented("Finalizing", nodes[1], page="docs/upgrade-notes.md")
             status, output = greyctl(nodes[1], "cluster", "status")
             self.assertNotIn("feature level", output)
@@ -45,11 +45,11 @@ class Levels(ClusterTest):
         older.greyd = None
         older.start()
         self.assertEqual(older.wait_exit(20), 78)
-        self.assertIn("has feature level 6, but this greyd reads levels 1 to 5: install the version", older.log())
+        self.assertIn("has feature level 7, but this greyd reads levels 1 to 6: install the version", older.log())
         blank = Node(self.cluster, 3)
         blank.write_config()
         blank.start()
-        wait_until(lambda: "reads feature levels 1 to 5, but the other nodes write level 6: install a newer greyd"
+        wait_until(lambda: "reads feature levels 1 to 6, but the other nodes write level 7: install a newer greyd"
                    in blank.log(), 60, lambda: f"a refusal; the log says {blank.log()[-2000:]}")
         blank.kill()
 
