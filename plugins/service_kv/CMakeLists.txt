@@ -9,7 +9,7 @@ find_package(OpenSSL 3.0 REQUIRED)
 
 # Each element lists the modules that form one translation unit in a unity build.
 set(batches "layout,runtime,shard" "request" "txn,txn/combine,lease,watch,access"
-            "control,split,sampling,diagnostics,quota,events"
+            "control,split,rebuild,sampling,diagnostics,quota,events"
             "backup,upkeep,recovery" "hot" "cluster,." "reserved,versioned,shard/versioned" "admin,encryption")
 set(sources "")
 set(tests "")

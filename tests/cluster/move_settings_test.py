@@ -8,7 +8,7 @@ from members_test import as_documented
 
 SETTINGS = "/v1/cluster/settings"
 DEFAULTS = {"replication_factor": 3, "write_quorum": 2, "read_quorum": 2, "snapshot_rate": None, "concurrent_moves": 2,
-            "split_size": 4 << 30}
+            "split_size": 4 << 30, "rebuild_after": 1800}
 
 
 class MoveSettings(ClusterTest):
@@ -22,7 +22,8 @@ class MoveSettings(ClusterTest):
     def test_values_are_checked_stored_and_reset(self) -> None:
         first, second, _ = self.start().nodes
         for name, values in (("snapshot_rate", (0, -1, 65535, (64 << 30) + 1, "1MiB")),
-                             ("concurrent_moves", (0, 65, 1.5, True)), ("split_size", (-1, 65535, 1 << 50, "off"))):
+                             ("concurrent_moves", (0, 65, 1.5, True)), ("split_size", (-1, 65535, 1 << 50, "off")),
+                             ("rebuild_after", (-1, 9, 1 << 40, 10.5, "30m"))):
             for value in values:
                 response = first.served(None, "PATCH", SETTINGS, {"write_quorum": 3, name: value})
                 self.assertEqual(response.status, 400, value)

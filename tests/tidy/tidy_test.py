@@ -21,7 +21,7 @@ SDK = re.compile(r"^grey/")
 LAYERS = {
     "plugins/consensus_raft": ["core", "log", "sharing", "driver", "upkeep"],
     "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "lease", "watch", "control", "split",
-                           "backup", "hot", "reserved", "admin",
+                           "rebuild", "backup", "hot", "reserved", "admin",
                            "cluster", "events", "sampling", "diagnostics", "upkeep", "recovery", "quota",
                            "versioned", "access", "encryption"],
 }

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "layout/move_settings.h"
+#include "layout/outages.h"
 #include "split/split_plan.h"
 
 namespace grey::kv {
@@ -71,10 +72,12 @@ boost::json::value get_snapshot_rate(const ControlState& state) {
   return get_stored<kSnapshotRate>(state);
 }
 
-// Without a record, automatic splits are off, as they are in an upgraded cluster.
-std::string set_split_size(SettingValue value, ControlState* state) {
-  if (value == 0) return set_stored<kSplitSize>(std::nullopt, state);
-  return set_stored<kSplitSize>(value.value_or(kNewClusterSplitSize), state);
+// For a feature that is off without a record, as it is in an upgraded cluster. The default is that
+// of a new cluster.
+template <const MoveSetting& kSetting, int64_t kNewClusterValue>
+std::string set_or_turn_off(SettingValue value, ControlState* state) {
+  if (value == 0) return set_stored<kSetting>(std::nullopt, state);
+  return set_stored<kSetting>(value.value_or(kNewClusterValue), state);
 }
 
 constexpr ClusterSetting kClusterSettings[] = {
@@ -86,7 +89,10 @@ constexpr ClusterSetting kClusterSettings[] = {
     {kSnapshotRate.name, kMoveSettingsLevel, true, get_snapshot_rate, set_stored<kSnapshotRate>},
     {kConcurrentMoves.name, kMoveSettingsLevel, true, get_stored<kConcurrentMoves>,
      set_stored<kConcurrentMoves>},
-    {kSplitSize.name, kMoveSettingsLevel, true, get_stored<kSplitSize>, set_split_size},
+    {kSplitSize.name, kMoveSettingsLevel, true, get_stored<kSplitSize>,
+     set_or_turn_off<kSplitSize, kNewClusterSplitSize>},
+    {kRebuildAfter.name, kRebuildLevel, true, get_stored<kRebuildAfter>,
+     set_or_turn_off<kRebuildAfter, kNewClusterRebuildAfterS>},
 };
 
 // A majority is stored as 0, so that it follows the replication factor.

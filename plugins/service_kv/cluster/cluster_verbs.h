@@ -51,7 +51,8 @@ class ClusterVerbs final : public JobComponent {
   Async<Document> list_jobs(const action::ListJobs& arguments, const ActionCall& call);
   Async<Document> get_job(const action::GetJob& arguments, const ActionCall& call);
   HandlerResult cancel(const action::CancelJob& arguments, const ActionCall& call);
-  HandlerResult set(const action::ChangeSettings& arguments, const ActionCall& call);
+  Async<> await_level_of(const action::ChangeSettings& arguments, uint64_t deadline_ns);
+  Async<HandlerResult> set(const action::ChangeSettings& arguments, const ActionCall& call);
   Async<HandlerResult> finalize(const action::Finalize& arguments, const ActionCall& call);
   Async<HandlerResult> rename_keys(const action::RenameReservedKeys& arguments,
                                    const ActionCall& call);

@@ -1,5 +1,6 @@
 // The verbs about jobs and settings.
 #include <algorithm>
+#include <numeric>
 
 #include "admin/cluster_settings.h"
 #include "cluster/cluster_verbs.h"
@@ -10,6 +11,7 @@
 #include "control/levels.h"
 #include "control/membership.h"
 #include "layout/keyspace_levels.h"
+#include "layout/outages.h"
 #include "split/split_job.h"
 
 namespace grey::kv {
@@ -222,15 +224,35 @@ Async<Document> ClusterVerbs::read_settings(const action::GetSettings&, const Ac
                            "this node has not loaded the cluster state, or is not a member", true);
 }
 
-HandlerResult ClusterVerbs::set(const action::ChangeSettings& arguments, const ActionCall&) {
+// A new cluster serves shortly before its feature level is active. Uses up to half of the time.
+Async<> ClusterVerbs::await_level_of(const action::ChangeSettings& arguments,
+                                     uint64_t deadline_ns) {
+  constexpr uint64_t kLevelCheckNs = 50'000'000;
+  uint32_t level = 0;
+  for (const ClusterSetting& setting : all_cluster_settings()) {
+    if (arguments.values.contains(setting.name)) level = std::max(level, setting.level);
+  }
+  const uint64_t limit_ns = std::midpoint(scope_.now_ns(), deadline_ns);
+  while (state()->cluster.level < level && state()->cluster.next_level >= level) {
+    const bool may_wait = co_await scope_.retry_after(kLevelCheckNs, limit_ns);
+    if (!may_wait) break;
+  }
+}
+
+Async<HandlerResult> ClusterVerbs::set(const action::ChangeSettings& arguments,
+                                       const ActionCall& call) {
+  co_await await_level_of(arguments, call.deadline_ns());
   const auto response = std::make_shared<Document>();
   PlannedChange change;
   change.edit = [this, &arguments, response](ControlState* state, bool) -> EditResult {
     const uint32_t factor = state->cluster.replication_factor;
+    const uint64_t delay_s = kRebuildAfter.value_in(*state);
     EditResult result = change_settings(arguments, state);
     if (std::holds_alternative<Document>(result)) return result;
     const std::string fixed = why_members_are_fixed(shared_->consensus);
-    if (!fixed.empty() && state->cluster.replication_factor != factor) return unsafe(fixed);
+    const bool moves_replicas =
+        state->cluster.replication_factor != factor || kRebuildAfter.value_in(*state) > delay_s;
+    if (!fixed.empty() && moves_replicas) return unsafe(fixed);
     *response = json_document(settings_of(*state));
     return result;
   };
@@ -238,7 +260,7 @@ HandlerResult ClusterVerbs::set(const action::ChangeSettings& arguments, const A
     scheduler_->hurry();
     return respond_with(*response);
   };
-  return change;
+  co_return change;
 }
 
 }  // namespace grey::kv

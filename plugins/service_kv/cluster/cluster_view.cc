@@ -5,6 +5,7 @@
 
 #include "cluster/replica_problems.h"
 #include "cluster/split_guard.h"
+#include "layout/outages.h"
 #include "layout/placement.h"
 
 namespace grey::kv {
@@ -87,6 +88,13 @@ bool any_node_reports(const ClusterView& view, std::string_view topic) {
 // The caller is unverified, so it counts only against a cluster that one node bootstrapped alone.
 bool may_be_split_off(const ClusterView& view) {
   return view.topology->record.settings.nodes() == 1 && any_node_reports(view, kForeignCallerTopic);
+}
+
+// A member whose replicas were rebuilt no longer counts in any group's quorum.
+bool has_dead_member(const ClusterView& view) {
+  return std::ranges::any_of(outages_of(*view.topology->control), [&view](const auto& outage) {
+    return outage.second.job != 0 && !view.reports.contains(outage.first);
+  });
 }
 
 // Release 0.2 reports stuck locks without an id.
@@ -174,6 +182,7 @@ ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& 
   if (!view.topology || groups.empty()) return ClusterState::unavailable;
   ClusterState state = may_be_split_off(view) ? ClusterState::degraded : ClusterState::healthy;
   if (any_node_reports(view, kRulesUnconfirmedTopic)) state = ClusterState::degraded;
+  if (has_dead_member(view)) state = ClusterState::degraded;
   if (view.rules_unconfirmed) state = ClusterState::read_only;
   for (const GroupSummary& group : groups) {
     ClusterState own = ClusterState::healthy;

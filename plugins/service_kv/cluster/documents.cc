@@ -9,6 +9,7 @@
 #include "cluster/document_values.h"
 #include "cluster/findings.h"
 #include "cluster/observe.h"
+#include "cluster/rebuild_status.h"
 #include "cluster/stop_safety.h"
 #include "cluster/usage_totals.h"
 #include "control/what_if.h"
@@ -112,6 +113,7 @@ Document status_document(const ClusterView& view) {
   out["findings"] = problem_findings(view);
   out["stop_warnings"] = describe_stop_warnings(view);
   json::array notices;
+  out["rebuilds"] = describe_rebuilds(view, &notices);
   add_notices(view, &notices);
   if (std::string text = unused_level(view); !text.empty()) notices.emplace_back(std::move(text));
   for (const std::string& notice : view.notices) notices.emplace_back(notice);

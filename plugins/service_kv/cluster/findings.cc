@@ -8,6 +8,7 @@
 #include "cluster/document_values.h"
 #include "cluster/job_blockers.h"
 #include "cluster/observe.h"
+#include "cluster/rebuild_status.h"
 #include "cluster/replica_problems.h"
 #include "cluster/time_text.h"
 #include "layout/placement.h"
@@ -50,6 +51,7 @@ class ProblemFinder {
       add_recoveries(*view_.topology->control);
       add_down_zones();
       add_down_nodes();
+      add_rebuild_problems(view_, &found_);
       add_quorums();
       add_replicas();
       add_backup_problems(backup_reports_of(*view_.topology->control), view_.as_of_ms, &found_);

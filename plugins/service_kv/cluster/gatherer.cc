@@ -242,7 +242,7 @@ void Gatherer::fill_members(ClusterView* view) {
   HealthVisitor health;
   if (membership_) membership_->visit(&health);
   const Identity own = own_identity(host_);
-  for (const Member* member : topology_->members) {
+  for (const Member* member : view->topology->members) {
     MemberView& out = view->members[member->number];
     const bool self = member->number == topology_->own_number;
     out.linked = self || shared_->routers[0]->linked_to(member->number);

@@ -9,6 +9,7 @@
 #include "control/levels.h"
 #include "control/membership.h"
 #include "control/quorum_check.h"
+#include "rebuild/rebuild_job.h"
 
 namespace grey::kv {
 namespace {
@@ -97,6 +98,20 @@ void add_drain_blockers(const Member& leaving, const ControlState& state,
   }
 }
 
+// Obstacles come first, because only a few blockers are shown.
+void add_rebuild_blockers(const Job& job, const ScheduleView& latest, BlockerList* out) {
+  const std::vector<uint32_t> groups = groups_to_rebuild(*latest.state, latest.seen, job.member);
+  for (const uint32_t group : groups) {
+    if (group >= latest.seen.groups.size()) continue;
+    const auto [text, kind] = group_obstacle(latest, group);
+    if (!text.empty()) out->push_back({group_name(group) + ": " + text, kind});
+  }
+  std::ranges::stable_sort(*out, std::greater(), &JobBlocker::kind);
+  if (groups.empty() || !out->empty()) return;
+  out->push_back({"the remaining replicas of " + job.subject + " are queued for rebuilding",
+                  BlockerKind::progress});
+}
+
 void add_member_blockers(const Job& job, const ControlState& state, const ScheduleView& latest,
                          BlockerList* out) {
   const Member* member = state.member(job.member);
@@ -136,6 +151,8 @@ void add_observed_blockers(const Job& job, const ControlState& state, const Sche
   } else if (job.kind == JobKind::split) {
     const BlockerList blockers = split_blockers(job, {state, latest.seen});
     out->insert(out->end(), blockers.begin(), blockers.end());
+  } else if (job.kind == JobKind::rebuild) {
+    add_rebuild_blockers(job, latest, out);
   } else {
     add_member_blockers(job, state, latest, out);
   }
@@ -146,7 +163,9 @@ void add_observed_blockers(const Job& job, const ControlState& state, const Sche
 std::vector<JobBlocker> job_blockers(const Job& job, const ControlState& state,
                                      const ScheduleView* latest) {
   BlockerList blockers;
-  if (!job.note.empty()) blockers.push_back({job.note});
+  // A rebuild's note only summarizes its observed blockers.
+  const bool repeats_note = job.kind == JobKind::rebuild && latest;
+  if (!job.note.empty() && !repeats_note) blockers.push_back({job.note});
   if (latest) add_observed_blockers(job, state, *latest, &blockers);
   if (blockers.empty()) {
     blockers.push_back({"waiting for the next reports from the members", BlockerKind::progress});

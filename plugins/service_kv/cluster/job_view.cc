@@ -7,6 +7,7 @@
 #include "cluster/job_blockers.h"
 #include "cluster/split_view.h"
 #include "control/membership.h"
+#include "rebuild/rebuild_job.h"
 
 namespace grey::kv {
 namespace {
@@ -19,6 +20,11 @@ double emptied(const Job& job, uint64_t left) {
   return job.replicas == 0 ? 0
                            : 1 - static_cast<double>(std::min(left, job.replicas)) /
                                      static_cast<double>(job.replicas);
+}
+
+uint64_t shards_to_move(const Job& job, const ControlState& state, const Observations& seen) {
+  if (job.kind != JobKind::rebuild) return groups_on(state, seen, drained_by(job));
+  return shards_to_rebuild(state, seen, job.member).size();
 }
 
 // Growing a cluster is what makes a lone founder's configuration unsafe.
@@ -39,7 +45,7 @@ const char* phase_of(const Job& job, const Member* member, uint64_t left) {
   if (job.state == JobState::failed) return "failed";
   if (!member) return "waiting";
   if (member->state == MemberPhase::joining) return "joining";
-  return left == 0 ? "leaving" : "moving";
+  return left == 0 && job.kind != JobKind::rebuild ? "leaving" : "moving";
 }
 
 void set_blockers(const std::vector<JobBlocker>& blockers, json::object* out) {
@@ -73,6 +79,8 @@ const char* job_name(JobKind kind) {
       return "rotate_gossip_key";
     case JobKind::split:
       return "split";
+    case JobKind::rebuild:
+      return "rebuild";
   }
   return "";
 }
@@ -81,10 +89,11 @@ json::object describe_job(const Job& job, const ControlState& state, const Sched
                           uint64_t now_ms) {
   const Member* member = state.member(job.member);
   const bool over = job.state != JobState::running;
-  const bool empties = job.kind == JobKind::remove || job.kind == JobKind::replace;
+  const bool empties =
+      job.kind == JobKind::remove || job.kind == JobKind::replace || job.kind == JobKind::rebuild;
   const bool moves = empties && member && member->state != MemberPhase::joining && !over;
-  const uint64_t left = moves && latest ? groups_on(state, latest->seen, drained_by(job))
-                                        : (moves ? job.replicas : 0);
+  const uint64_t left =
+      moves && latest ? shards_to_move(job, state, latest->seen) : (moves ? job.replicas : 0);
   double part = job.state == JobState::done ? 1 : moves ? emptied(job, left) : 0;
   json::object out;
   out["job"] = job.id;

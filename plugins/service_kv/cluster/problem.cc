@@ -154,6 +154,10 @@ constexpr ProblemKind kProblemKinds[] = {
     {ProblemCode::keys_unavailable, "encryption.keys_unavailable", kCritical,
      "Keep the node running. Make the old or a new master key available, then rotate the keys.",
      kOnClient, "greyctl encryption rotate"},
+    {ProblemCode::rebuild_blocked, "members.rebuild_blocked", kWarning,
+     "Start the node that is down, or remove the stated obstacle. The rebuild then continues "
+     "automatically.",
+     kOnClient, "greyctl cluster jobs"},
 };
 
 constexpr bool has_every_code_in_order() {

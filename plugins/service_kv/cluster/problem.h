@@ -54,6 +54,7 @@ enum class ProblemCode {
   config_reload,
   config_restart,
   keys_unavailable,
+  rebuild_blocked,
   count,
 };
 

@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/consensus_limits.h"
 #include "control/levels.h"
 #include "control/membership.h"
 #include "layout/keyspace_levels.h"
+#include "layout/outages.h"
 #include "layout/placement.h"
+#include "rebuild/rebuild_job.h"
 #include "reserved/stray_scan.h"
 #include "runtime/loops.h"
 #include "split/auto_split.h"
@@ -50,6 +53,7 @@ struct Scheduler::Look {
   GossipKeyRules gossip_keys;
   PlacerMemory memory;
   LeaderlessSince leaderless;
+  OutageClock outages;
   ControlState wanted;
   PlacerPlan plan;
 
@@ -58,9 +62,12 @@ struct Scheduler::Look {
     advance_members(&wanted, seen, silent_since_ns, now_ms);
     advance_level(&wanted, seen, now_ms);
     advance_gossip_keys(&wanted, seen, gossip_keys, now_ms);
+    outages.see(wanted, seen);
+    advance_rebuilds(&wanted, seen, outages, now_ms);
     plan = plan_targets(wanted, seen, &memory);
     wanted.cluster.replication_factor = plan.replication_factor;
     for (const NewTarget& target : plan.targets) wanted.groups[target.group] = target.target;
+    note_rebuild_obstacles(&wanted, seen, plan);
     advance_splits(&wanted, seen, &leaderless, now_ms);
     start_automatic_splits(&wanted, seen, plan, now_ms);
   }
@@ -123,6 +130,7 @@ Async<> Scheduler::run() {
                      : moving     ? kMovingLookNs
                                   : kQuietLookNs;
     if (split_look_ns_ != 0) pause = std::min(pause, split_look_ns_);
+    pause = std::min(pause, outage_round_ns(*topology_->control));
     look_in(hurried_ ? 0 : pause);
     bool rescheduled = true;
     while (rescheduled) rescheduled = co_await scope_.wait(&rescheduled_, next_look_ns_);
@@ -139,6 +147,7 @@ Async<bool> Scheduler::look() {
   if (term_ != leader.term) {
     memory_ = PlacerMemory();
     leaderless_.clear();
+    outages_ = OutageClock();
     silent_since_ns_.clear();
   }
   term_ = leader.term;
@@ -168,11 +177,14 @@ Async<> Scheduler::found(const ClusterView& view) {
   }
   log_line(shared_->host, LogLevel::info, "initializing the cluster's control state");
   const bool splits = genesis_->is_new() && common >= kSplitLevel;
-  const auto as_founded = [common, splits](ControlState* state) {
+  const bool rebuilds = genesis_->is_new() && common >= kRebuildLevel &&
+                        why_members_are_fixed(shared_->consensus).empty();
+  const auto as_founded = [common, splits, rebuilds](ControlState* state) {
     if (common > state->cluster.level) state->cluster.next_level = common;
     if (splits) {
       state->settings[kSplitSize.name] = std::to_string(kNewClusterSplitSize);
     }
+    if (rebuilds) state->settings[kRebuildAfter.name] = std::to_string(kNewClusterRebuildAfterS);
     return state->revision == 0;
   };
   co_await control_->writer()->change(as_founded, scope_.now_ns() + kChangeNs);
@@ -187,6 +199,7 @@ Async<bool> Scheduler::plan(const ClusterView& view) {
   look.gossip_keys = gossip_key_rules();
   look.memory = memory_;
   look.leaderless = leaderless_;
+  look.outages = outages_;
   for (const auto& [number, member] : look.state->members) {
     if (look.seen.heard.contains(number)) {
       silent_since_ns_.erase(number);
@@ -201,6 +214,7 @@ Async<bool> Scheduler::plan(const ClusterView& view) {
 
   memory_ = look.memory;
   leaderless_ = look.leaderless;
+  outages_ = look.outages;
   split_look_ns_ = split_look_ns(look.wanted, look.now_ms);
   const PlacerPlan& plan = look.plan;
   const auto& members = look.state->members;

@@ -12,6 +12,7 @@
 #include "control/control.h"
 #include "control/gossip_keys.h"
 #include "control/placer.h"
+#include "rebuild/outage_clock.h"
 #include "runtime/component.h"
 #include "split/split_job.h"
 
@@ -63,6 +64,7 @@ class Scheduler final : public JobComponent {
   uint64_t term_ = 0;  // in which this node leads the control group; 0: it does not
   PlacerMemory memory_;
   LeaderlessSince leaderless_;
+  OutageClock outages_;
   uint64_t split_look_ns_ = 0;  // the longest pause while splits run; 0: none does
   std::map<uint32_t, uint64_t> silent_since_ns_;  // by number: members that nobody hears
   std::unique_ptr<ScheduleView> latest_;

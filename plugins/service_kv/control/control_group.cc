@@ -6,6 +6,7 @@
 
 #include "control/levels.h"
 #include "control/membership.h"
+#include "layout/outages.h"
 #include "layout/placement.h"
 
 namespace grey::kv {
@@ -48,6 +49,7 @@ class ControlVoters {
 
   std::vector<Seat> seats() {
     keep_third_zone();
+    drop_dead_voters();
     const uint32_t wanted = wanted_voters();
     while (voters_.size() > wanted) exchange(worst_voter(), others_.end());
     while (voters_.size() < wanted) exchange(voters_.end(), best_other());
@@ -111,6 +113,20 @@ class ControlVoters {
       all.push_back(member);
       if (can_survive_zone_loss(all, 3)) return exchange(voters_.end(), other);
       all.pop_back();
+    }
+  }
+
+  // A dead member keeps its vote if too few members or zones could vote without it.
+  void drop_dead_voters() {
+    const size_t least = std::max(3u, control_voters(state_.cluster.replication_factor));
+    for (const uint32_t number : dead_members(state_)) {
+      const auto voter = std::ranges::find(voters_, number, &Member::number);
+      if (voter == voters_.end()) continue;
+      const Members all = candidates();
+      Members rest = all;
+      std::erase(rest, *voter);
+      const bool keeps_zones = can_survive_zone_loss(rest, 3) || !can_survive_zone_loss(all, 3);
+      if (rest.size() >= least && keeps_zones) exchange(voter, others_.end());
     }
   }
 

@@ -21,6 +21,7 @@ uint32_t control_voters(uint32_t members);
 // vote. Empty: nobody may vote, so nothing should change.
 // With three or more zones, fewer than control_voters() vote if a zone would otherwise hold half of
 // the votes.
+// A member whose replicas are being rebuilt loses its vote, if enough others can vote.
 std::vector<Seat> control_group_seats(const ControlState& state, const Observations& seen);
 
 // Members that are away, whose return `leaving` waits for: it has nothing but its vote any more.

@@ -20,11 +20,11 @@ Job* job_about(ControlState* state, JobKind kind, uint32_t number) {
 }
 
 // There may be several, as when a node is removed that has hardly been added. Replacements end by
-// themselves: see end_replacements().
+// themselves, as do rebuilds: see end_replacements() and advance_rebuilds().
 void end_jobs_about(ControlState* state, const Member& member, uint64_t now_ms) {
   for (auto& [id, job] : state->jobs) {
     if (job.state != JobState::running || job.member != member.number) continue;
-    if (job.kind == JobKind::replace) continue;
+    if (job.kind == JobKind::replace || job.kind == JobKind::rebuild) continue;
     const bool overtaken = job.kind == JobKind::add && !member.belongs();
     end_job(&job, overtaken ? JobState::cancelled : JobState::done,
             overtaken ? "the node was removed before it had joined" : "", now_ms);

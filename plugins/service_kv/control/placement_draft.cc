@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "grey/glue/crc32c.h"
+#include "layout/outages.h"
 #include "layout/placement.h"
 
 namespace grey::kv {
@@ -26,7 +27,7 @@ void move_to_front(std::vector<uint32_t>* order, uint32_t node) {
 
 PlacementDraft::PlacementDraft(const ControlState& state, const Observations& seen,
                                const PlacerMemory& memory, uint32_t factor)
-    : memory_(memory), factor_(factor) {
+    : memory_(memory), factor_(factor), write_quorum_(state.cluster.write_quorum) {
   add_nodes(state, seen);
   const ShardMap map = state.shard_map();
   shards.reserve(map.shards());
@@ -52,17 +53,19 @@ void PlacementDraft::reserve_for_split(const GroupTarget& children, uint64_t byt
 
 void PlacementDraft::add_nodes(const ControlState& state, const Observations& seen) {
   std::map<std::string, uint32_t> zones;
+  const std::set<uint32_t> dead = dead_members(state);
   for (const auto& [number, member] : state.members) {
     if (!member.belongs()) continue;
     DraftNode node;
     node.member = &member;
+    node.is_dead = dead.contains(number);
     const std::string zone = member.zone.empty() ? "\n" + std::to_string(number) : member.zone;
     node.zone = zones.emplace(zone, static_cast<uint32_t>(zones.size())).first->second;
     const auto found = seen.nodes.find(number);
     if (found != seen.nodes.end()) {
       const uint64_t free = found->second.disk_free;
-      node.takes = member.state == MemberPhase::active && found->second.reachable &&
-                   (free == 0 || free > kLeastFreeBytes);
+      node.is_up = member.state == MemberPhase::active && found->second.reachable;
+      node.takes = node.is_up && (free == 0 || free > kLeastFreeBytes);
       node.disk_bytes = found->second.disk_bytes;
       node.disk_used = node.disk_bytes - std::min(node.disk_bytes, found->second.disk_free);
     }

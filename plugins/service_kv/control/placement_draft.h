@@ -37,11 +37,13 @@ struct DraftNode {
   uint64_t bytes = 0;
   uint64_t disk_bytes = 0;  // 0: unknown
   uint64_t disk_used = 0;   // with what is still to come
+  bool is_up = false;       // active, and linked to all
+  bool is_dead = false;     // its replicas are being rebuilt on other nodes
 
   bool leaves() const { return member->state == MemberPhase::draining; }
 };
 
-enum class MoveReason { leaving, too_few, zones, replicas, bytes };
+enum class MoveReason { leaving, dead, too_few, zones, replicas, bytes };
 
 // A replica that needs to be filled. Those for bytes come in pairs, which are exchanged.
 struct Move {
@@ -84,6 +86,8 @@ class PlacementDraft {
   uint32_t number(uint32_t node) const { return nodes[node].member->number; }
   const PlacerMemory& memory() const { return memory_; }
   uint32_t factor() const { return factor_; }
+  // The cluster setting; 0 for a majority.
+  uint32_t write_quorum() const { return write_quorum_; }
 
   // How many pairs of the shard's replicas share a zone after this move; either may be kNoNode.
   uint32_t crowding(const DraftShard& shard, uint32_t from = kNoNode, uint32_t to = kNoNode) const;
@@ -108,6 +112,7 @@ class PlacementDraft {
 
   const PlacerMemory& memory_;
   const uint32_t factor_;
+  const uint32_t write_quorum_;
 };
 
 }  // namespace grey::kv

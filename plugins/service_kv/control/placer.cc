@@ -8,6 +8,7 @@
 #include "control/next_target.h"
 #include "control/placer_steps.h"
 #include "layout/move_settings.h"
+#include "layout/outages.h"
 #include "layout/placement.h"
 
 namespace grey::kv {
@@ -17,6 +18,8 @@ const char* reason_for(MoveReason why) {
   switch (why) {
     case MoveReason::leaving:
       return "a node is leaving or failed to catch up";
+    case MoveReason::dead:
+      return "rebuilding the replica of a dead node";
     case MoveReason::too_few:
       return "too few replicas";
     case MoveReason::zones:
@@ -66,11 +69,14 @@ class Placer {
 
  private:
   void report_nodes() {
+    Outages outages = outages_of(state_);
     for (uint32_t position = 0; position < draft_.nodes.size(); ++position) {
       const DraftNode& node = draft_.nodes[position];
       const auto seen = seen_.nodes.find(node.member->number);
       const bool away = seen == seen_.nodes.end() || !seen->second.reachable;
       if (!away || node.member->state == MemberPhase::joining) continue;
+      // The survivors of a finished rebuild are balanced, and split their shards, as usual.
+      if (outages[node.member->number].job != 0 && !node.is_dead && node.replicas == 0) continue;
       away_ |= only(position);
       if (!node.leaves()) continue;
       plan_.blockers.push_back({std::nullopt, node.member->number,
@@ -218,6 +224,13 @@ class Placer {
     if (!seen.known || seen.joint) return;
     const std::vector<Seat> seats = control_group_seats(state_, seen_);
     if (seats.empty()) return;
+    const std::set<uint32_t> dead = dead_members(state_);
+    for (const Seat& seat : seats) {
+      if (seat.role != ReplicaRole::voter || !dead.contains(seat.node)) continue;
+      plan_.blockers.push_back({kControlGroup, seat.node,
+                                "too few other nodes or zones can vote: add a node",
+                                BlockerKind::obstacle});
+    }
     const auto next = next_target(state_.groups[kControlGroup], seen, seats);
     if (next) plan_.targets.push_back({kControlGroup, *next, "membership changed"});
   }

@@ -9,6 +9,8 @@
 // 3 is open or a node is away. Step 6 moves no data, so it also runs during an upgrade, and among
 // the survivors once an outage has lasted longer than a restart.
 //
+// Step 1 also empties dead members (rebuild/rebuild_job.h), which afterwards delay no other step.
+//
 // Only live groups are placed. Steps 3 to 6 skip a shard that is being split; if step 1 or 2 moves
 // it, the split is cancelled (split/split_job.h).
 //

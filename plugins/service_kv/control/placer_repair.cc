@@ -65,6 +65,45 @@ void move_away(PlacementDraft* draft, DraftShard* shard, uint32_t node,
                        successor ? BlockerKind::unclear : BlockerKind::obstacle});
 }
 
+bool has_dead_voter(const PlacementDraft& draft, const DraftShard& shard) {
+  for (uint32_t node = 0; node < draft.nodes.size(); ++node) {
+    if ((shard.voters & only(node)) && draft.nodes[node].is_dead) return true;
+  }
+  return false;
+}
+
+// "" if `to`, the best node, may take the replica of `from` in a shard that has a dead voter.
+// Unlike a drain, a rebuild was not requested, so it must not put more replicas into one zone.
+std::string why_not_rebuild(const PlacementDraft& draft, const DraftShard& shard, uint32_t from,
+                            uint32_t to) {
+  const auto voters = static_cast<uint32_t>(std::popcount(shard.voters));
+  if (static_cast<uint32_t>(std::popcount(shard.live)) < std::min(draft.write_quorum(), voters)) {
+    return "fewer replicas respond than write_quorum requires: lower it with greyctl cluster set";
+  }
+  const uint32_t most_crowding = draft.crowding(shard);
+  if (to != kNoNode && draft.crowding(shard, from, to) <= most_crowding) return "";
+  bool has_spare = false;
+  for (uint32_t node = 0; node < draft.nodes.size(); ++node) {
+    if (!draft.nodes[node].is_up || (shard.holds & only(node))) continue;
+    has_spare = true;
+    if (draft.crowding(shard, from, node) <= most_crowding) {
+      return "no suitable node has enough free disk space: free some, or add a node";
+    }
+  }
+  if (!has_spare) return "no other running node can take a replica: add a node";
+  const Member& member = *draft.nodes[from].member;
+  return "another replica would have to share a zone: add a node in " +
+         (member.zone.empty() ? "a new zone" : "zone " + member.zone);
+}
+
+void rebuild_elsewhere(PlacementDraft* draft, DraftShard* shard, uint32_t node,
+                       std::vector<Blocker>* blockers) {
+  const uint32_t to = home_for(*draft, *shard, node);
+  std::string why = why_not_rebuild(*draft, *shard, node, to);
+  if (why.empty()) return draft->move(shard, node, to, MoveReason::dead);
+  blockers->push_back({shard->group, draft->number(node), std::move(why), BlockerKind::obstacle});
+}
+
 // Too many: the factor was lowered.
 void drop_one(PlacementDraft* draft, DraftShard* shard) {
   const auto cost = [&](uint32_t node) {
@@ -99,7 +138,13 @@ void empty_leaving_nodes(PlacementDraft* draft, std::vector<Blocker>* blockers) 
     for (const uint32_t node : std::vector(shard->nodes)) {
       const bool stuck = !(shard->voters & only(node)) &&
                          draft->memory().stalled_now(shard->group, draft->number(node));
-      if (stuck || draft->nodes[node].leaves()) move_away(draft, shard, node, blockers);
+      const DraftNode& holder = draft->nodes[node];
+      if (!stuck && !holder.is_dead && !holder.leaves()) continue;
+      if (!holder.leaves() && has_dead_voter(*draft, *shard)) {
+        rebuild_elsewhere(draft, shard, node, blockers);
+      } else {
+        move_away(draft, shard, node, blockers);
+      }
     }
   }
 }

@@ -6,6 +6,8 @@
 #include "admin/cluster_settings.h"
 #include "cluster/document_values.h"
 #include "cluster/job_view.h"
+#include "cluster/time_text.h"
+#include "layout/outages.h"
 #include "layout/placement.h"
 #include "layout/recovery_reports.h"
 
@@ -58,6 +60,28 @@ class ControlDiff {
       } else {
         add("member_removed", EventSeverity::info, " was removed from the cluster");
       }
+    }
+  }
+
+  void add_rebuilds() {
+    const Outages known = outages_of(before_);
+    const uint64_t delay_ms = rebuild_after_ms(after_);
+    for (const auto& [number, outage] : outages_of(after_)) {
+      const Member* member = after_.member(number);
+      if (!member || known.contains(number) || outage.job != 0) continue;
+      log_->add({time_of(outage.written_ms),
+                 "rebuild_scheduled",
+                 EventSeverity::warning,
+                 "unless " + member->node_id + " returns, the rebuild of its replicas starts in " +
+                     elapsed_text(delay_ms - std::min(delay_ms, outage.counted_ms)),
+                 {member->node_id}});
+    }
+    for (const auto& [id, job] : after_.jobs) {
+      if (!is_running_rebuild(job) || job.note.empty()) continue;
+      const auto old = before_.jobs.find(id);
+      if (old != before_.jobs.end() && !old->second.note.empty()) continue;
+      add_job_event(
+          job, {now_ms_, "rebuild_blocked", EventSeverity::warning, "is blocked: " + job.note});
     }
   }
 
@@ -149,6 +173,7 @@ void add_control_events(const ControlState& before, const ControlState& after, u
   diff.add_recovery();
   diff.add_started_jobs();
   diff.add_members();
+  diff.add_rebuilds();
   diff.add_settings();
   diff.add_level();
   diff.add_splits();

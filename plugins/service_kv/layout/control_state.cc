@@ -163,7 +163,7 @@ bool decode(WireReader* in, Job* job) {
   job->note = std::string(in->text());
   if (job->kind == JobKind::split) job->request_id = in->number<uint64_t>();
   return kind >= static_cast<uint8_t>(JobKind::add) &&
-         kind <= static_cast<uint8_t>(JobKind::split) &&
+         kind <= static_cast<uint8_t>(JobKind::rebuild) &&
          state <= static_cast<uint8_t>(JobState::failed);
 }
 

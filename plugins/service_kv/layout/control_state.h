@@ -92,6 +92,7 @@ enum class JobKind : uint8_t {
   finalize = 5,
   rotate_key = 6,
   split = 7,
+  rebuild = 8,
 };
 enum class JobState : uint8_t { running = 0, done = 1, cancelled = 2, failed = 3 };
 inline constexpr size_t kKeptJobs = 1000;
