@@ -58,7 +58,8 @@ constexpr ValueChoices kValueChoices[] = {
     {"cluster remove-member", "", "", &kMemberIds},
     {"cluster replace-member", "", "", &kMemberIds},
     {"cluster set", "",
-     "replication_factor= write_quorum= read_quorum= snapshot_rate= concurrent_moves= split_size=",
+     "replication_factor= write_quorum= read_quorum= snapshot_rate= concurrent_moves= split_size= "
+     "rebuild_after=",
      nullptr, true},
     {"cluster set", "forget-repository", "", &kRepositoryNames},
     {"cluster split", "", "all", &kShardNumbers},

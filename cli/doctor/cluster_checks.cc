@@ -7,6 +7,7 @@
 #include "doctor/fault_tolerance.h"
 #include "doctor/node_reports.h"
 #include "doctor/phrases.h"
+#include "doctor/rebuild_findings.h"
 #include "json_view.h"
 
 namespace greyctl::doctor {
@@ -171,7 +172,8 @@ CheckResult check_nodes(const Documents& documents) {
                   down_since_suffix(documents, id) +
                   (linked.empty() ? "): greyd is stopped, or its machine is off or cut off."
                                   : "), but is still connected to " + joined(linked) +
-                                        ": it is frozen, overloaded or partly cut off."),
+                                        ": it is frozen, overloaded or partly cut off.") +
+                  rebuild_sentence(documents, id),
          .remedy = has_quorum ? "Find out why, and start or restart it. If the machine is "
                                 "permanently lost, replace it with greyctl cluster replace-member."
                               : "Find out why, and start or restart it. Members cannot be replaced "
@@ -180,6 +182,7 @@ CheckResult check_nodes(const Documents& documents) {
          .run_on = id,
          .stops = linked.empty() ? Stops::nothing : Stops::named_nodes});
   }
+  if (auto advice = rebuild_advice(documents)) result.findings.push_back(std::move(*advice));
   return result;
 }
 

@@ -5,6 +5,7 @@
 #include "byte_size.h"
 #include "change.h"
 #include "context.h"
+#include "duration.h"
 #include "encoding.h"
 #include "failure.h"
 #include "json_view.h"
@@ -48,12 +49,27 @@ void refuse_misplaced_setting(const std::string& name, std::string_view value) {
                                  : "A majority is usual: 2 of 3 replicas, or 3 of 5"));
 }
 
+// The API takes seconds.
+json::value rebuild_delay(std::string_view text) {
+  if (text == "default") return nullptr;
+  if (text == "0") return 0;
+  const auto delay = parse_duration(text);
+  if (delay && delay->count() % 1000 == 0) return delay->count() / 1000;
+  throw Failure(kUsage, "invalid rebuild_after '" + escape_for_display(std::string(text)) +
+                            "': use whole seconds or larger units, such as 90s, 30m or 2h; 0 "
+                            "turns rebuilds off");
+}
+
 json::object settings_of(const Context& context) {
   json::object out;
   for (const std::string& text : context.values()) {
     const size_t equals = text.find('=');
     const std::string_view value = std::string_view(text).substr(equals + 1);
     refuse_misplaced_setting(escape_for_display(text.substr(0, equals)), value);
+    if (text.starts_with("rebuild_after=")) {
+      out["rebuild_after"] = rebuild_delay(value);
+      continue;
+    }
     const std::optional<uint64_t> number = parse_byte_size(value);
     if (equals == std::string::npos || equals == 0 || (!number && value != "default")) {
       throw Failure(kUsage,
@@ -159,6 +175,10 @@ std::string setting_text(const json::key_value_pair& setting) {
   if (const int64_t* size = setting.value().if_int64(); size && setting.key() == "split_size") {
     return *size == 0 ? "0 (no automatic splits)" : size_text(static_cast<uint64_t>(*size));
   }
+  if (const int64_t* delay = setting.value().if_int64();
+      delay && setting.key() == "rebuild_after") {
+    return *delay == 0 ? "0 (no automatic rebuilds)" : duration_text(std::chrono::seconds(*delay));
+  }
   if (setting.key() != "snapshot_rate") return display(setting.value());
   const int64_t* rate = setting.value().if_int64();
   return rate ? size_text(static_cast<uint64_t>(*rate)) + "/s" : "default (configured per node)";
@@ -194,8 +214,8 @@ Command cluster_set_command() {
   return {
       .words = {"cluster", "set"},
       .arguments = "[NAME=VALUE...]",
-      .max_arguments = 6,
-      .summary = "Show or change the replication factor, quorums, move speed and split size",
+      .max_arguments = 7,
+      .summary = "Show or change the settings for replicas, quorums, moves, splits and rebuilds",
       .details =
           "Without arguments, shows the settings. replication_factor is the number of\n"
           "voters per shard; a change starts adding or removing replicas immediately, shard\n"
@@ -210,6 +230,10 @@ Command cluster_set_command() {
           "A shard larger than split_size (at least 64KiB) is split automatically; 0 turns\n"
           "this off. It is 4GiB, the 'default', in a new cluster, and 0 after an upgrade.\n"
           "\n"
+          "When a member has been down for rebuild_after (10s to 365d), its replicas are\n"
+          "rebuilt on other nodes; 0 turns this off. It is 30m, the 'default', in a new\n"
+          "cluster, and 0 after an upgrade.\n"
+          "\n"
           "Node settings, such as log.level, are in each node's configuration file.",
       .flags = {{.name = "yes", .value = "", .help = "do not ask for confirmation", .letter = 'y'},
                 {.name = "forget-repository",
@@ -221,7 +245,8 @@ Command cluster_set_command() {
                    {"greyctl cluster set replication_factor=2", "before shrinking to two nodes"},
                    {"greyctl cluster set snapshot_rate=400MiB concurrent_moves=8",
                     "move and rebuild replicas faster"},
-                   {"greyctl cluster set split_size=4GiB", "split large shards automatically"}},
+                   {"greyctl cluster set split_size=4GiB", "split large shards automatically"},
+                   {"greyctl cluster set rebuild_after=4h", "before a long maintenance"}},
       .run = cluster_set};
 }
 

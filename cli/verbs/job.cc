@@ -73,6 +73,9 @@ void show(const json::value& job, ProgressLine* progress) {
                               size("total_bytes") + eta,
                           part);
   }
+  if (field(job, "kind") == "rebuild") {
+    return progress->show("rebuilding the replicas of " + member_id + eta, part);
+  }
   progress->show(
       (member_id.empty() ? field(job, "subject") : member_id) + " is " + field(job, "phase") + eta,
       part);

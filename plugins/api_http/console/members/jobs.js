@@ -15,6 +15,7 @@ const TITLES = {
   remove: ({ subject }) => `Remove ${subject}`,
   give_up: ({ subject }) => `Force-remove ${subject}`,
   replace: ({ member, subject }) => `Replace a member with ${member ?? subject}`,
+  rebuild: ({ subject }) => `Rebuild the replicas of ${subject}`,
   finalize: ({ subject }) => `Finalize the upgrade to ${subject}`,
   rotate_gossip_key: () => "Rotate the gossip key",
 };
