@@ -28,7 +28,8 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   keyspace/keyspace_call.cc keyspace/keyspace_model.cc keyspace/keyspace_truth.cc keyspace/keyspace_watcher.cc
   keyspace/keyspace_workload.cc keyspace/keyspace_restorer.cc keyspace/history_checker.cc combined/upgrade_operator.cc
   keyspace/keyspace_candidate.cc keyspace/keyspace_lister.cc keyspace/lease_limit_client.cc keyspace/range_deleter.cc
-  focused_faults.cc encryption/disk_search.cc encryption/encryption_operator.cc)
+  focused_faults.cc encryption/disk_search.cc encryption/encryption_operator.cc
+  rebuild/rebuild_checker.cc rebuild/rebuild_script.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
   PRIVATE grey::cipher grey_commit greyd_levels greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
@@ -266,6 +267,28 @@ grey_add_sim_test(sim_smoke_splits greysim --seeds 21..32 --nodes both --target 
   --splits always --require-mark "split: sim: a child" --require-mark "split: sim: a write"
   --require-mark "split: several pages")
 grey_test_needs(sim_smoke_splits api_resp)
+
+# The seed modulo 5 chooses the story, so each search starts with one that shows the bug.
+set(GREY_SIM_REBUILDS --nodes 5 --target kv --clients combined --focus rebuilds)
+function(grey_add_rebuild_mutant_test name first_seed expected)
+  grey_add_mutant_test(rebuild_${name} --seeds ${first_seed}..60 ${GREY_SIM_REBUILDS} --expect ${expected})
+  grey_test_needs(sim_finds_rebuild_${name} api_resp)
+endfunction()
+foreach(mutant ignores_delay ignores_zero counts_lost_quorum)
+  grey_add_rebuild_mutant_test(${mutant} 1 "starts too early")
+endforeach()
+grey_add_rebuild_mutant_test(adds_outages 1 "for a return to be noticed")
+grey_add_rebuild_mutant_test(expels 1 "was expelled")
+grey_add_rebuild_mutant_test(drops_first 5 "drops a replica")
+grey_add_rebuild_mutant_test(needs_no_quorum 4 "moves without a quorum")
+grey_add_rebuild_mutant_test(keeps_control_vote 5 "for a rebuild to end")
+grey_add_rebuild_mutant_test(ignores_zones 3 "moves into fewer zones")
+grey_add_rebuild_mutant_test(ignores_disks 2 "moves to a full disk")
+grey_add_rebuild_mutant_test(hides_obstacle 2 "for an obstacle to be reported")
+grey_add_rebuild_mutant_test(ignores_return 3 "for a return to be noticed")
+grey_add_rebuild_mutant_test(keeps_share 5 "does not settle")
+grey_add_sim_test(sim_smoke_rebuilds greysim --seeds 1..5 ${GREY_SIM_REBUILDS} --require-mark "sim: rebuild: a ")
+grey_test_needs(sim_smoke_rebuilds api_resp)
 
 # A scripted focus passes without a bug, and finds its mutant with one of the remaining arguments.
 function(grey_add_focus_tests focus nodes clients mutant)

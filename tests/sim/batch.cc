@@ -113,7 +113,8 @@ struct Totals {
     std::erase_if(missing, [](const std::string& name) {  // the default clients cannot reach these
       return name.starts_with("sim: combined:") || name.starts_with("sim: watch: all shards") ||
              name.starts_with("keyspace:") || name.starts_with("sim: keyspace:") ||
-             name.starts_with("sim: focus:") || name.starts_with("encryption:");
+             name.starts_with("sim: focus:") || name.starts_with("sim: rebuild:") ||
+             name.starts_with("encryption:");
     });
     for (const auto& [name, count] : faults) {
       if (count == 0) missing.push_back("the fault \"" + name + "\"");

@@ -36,7 +36,8 @@ constexpr char kUsage[] =
     "                   Redis clients, transactions, backups and token changes)\n"
     "  --focus          with --clients txn: general (all faults), leases, puts, outages or any\n"
     "                   (default: by seed). Scripted faults: stages (txn clients), losses\n"
-    "                   (combined), stranded, polls, sweeps, pages, revokes or targets (watch)\n"
+    "                   (combined), stranded, polls, sweeps, pages, revokes or targets (watch).\n"
+    "                   rebuilds (combined, 5 nodes) first keeps members down for long\n"
     "  --splits         whether the kv target splits shards: never, always or any (default:\n"
     "                   by seed)\n"
     "  --tls            use TLS between nodes; also inject certificate and date faults\n"
@@ -161,6 +162,10 @@ bool check_focus(CommandLine* line) {
   using grey::sim::Clients;
   using grey::sim::TxnFocus;
   const grey::sim::SimOptions& options = line->options;
+  if (options.focus == TxnFocus::rebuilds && !grey::sim::rebuilds_members(options)) {
+    line->problem = "greysim: this --focus needs --target kv --clients combined --nodes 5\n";
+    return false;
+  }
   if (!grey::sim::has_scripted_focus(options)) return true;
   Clients needed = Clients::watch;
   if (options.focus == TxnFocus::stages) needed = Clients::txn;

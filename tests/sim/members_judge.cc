@@ -368,6 +368,7 @@ std::string MembersJudge::unrest_of(uint32_t group) const {
 std::string MembersJudge::uneven() const {
   std::map<uint32_t, uint32_t> counts;
   for (const auto& [number, member] : state().members) {
+    if (!member.zone.empty()) return "";  // zones of different sizes take precedence
     if (member.state == kv::MemberPhase::active) counts[number] = 0;
   }
   for (uint32_t group = 1; group < state().groups.size(); ++group) {

@@ -42,6 +42,41 @@ SERVICE_MUTANTS = {
     # A second bootstrap record is created while a slow disk is still writing the first.
     "mints_twice": ("cluster/genesis.cc", "!saving_) save(mint());", "BUG || OLD"),
     "forgets_sessions": ("shard/sessions.cc", "store(tag.client, &client);", "if (!BUG) OLD"),
+    "rebuild_ignores_delay": (
+        "rebuild/rebuild_job.cc", "if (downtime_ms >= delay_ms)", "if (BUG || downtime_ms >= delay_ms)"),
+    "rebuild_ignores_zero": (
+        "layout/outages.cc", "  return state.cluster.level <",
+        "if (BUG && !state.settings.contains(kRebuildAfter.name)) return 10'000; OLD"),
+    # A member's return does not restart its countdown.
+    "rebuild_adds_outages": (
+        "rebuild/outage_clock.cc", "if (seen.nodes.contains(number)) continue;", "if (!BUG) OLD"),
+    # A new control leader counts from the start of the outage, by the wall clock.
+    "rebuild_counts_lost_quorum": (
+        "rebuild/rebuild_job.cc", "    Outage outage = stored[number];",
+        "OLD if (BUG && downtime_ms != 0 && outage.job == 0 && outage.written_ms != 0 && "
+        "outage.counted_ms + now_ms >= outage.written_ms + delay_ms) "
+        "outage.job = begin_rebuild(state, seen, member, now_ms);"),
+    "rebuild_expels": (
+        "rebuild/rebuild_job.cc", "job.member = member.number;",
+        "OLD if (BUG) state->members[member.number].enter(MemberPhase::lost, now_ms);"),
+    "rebuild_drops_first": (
+        "control/keeper.cc", "if (given_up(replica.node_number)) continue;",
+        "OLD if (BUG && !replica.recently_active && !stands_on(wanted_, replica.node_number)) continue;"),
+    "rebuild_needs_no_quorum": (
+        "control/placement_draft.cc", "shard.fixed = !seen.known || seen.joint;",
+        "OLD if (BUG && !seen.known) shard.fixed = false;"),
+    "rebuild_keeps_control_vote": ("control/control_group.cc", "    drop_dead_voters();", "if (!BUG) OLD"),
+    "rebuild_ignores_zones": (
+        "control/placer_repair.cc", "most_crowding = draft.crowding(shard);",
+        "most_crowding = BUG ? UINT32_MAX : draft.crowding(shard);"),
+    "rebuild_ignores_disks": ("control/placement_draft.cc", "free > kLeastFreeBytes", "BUG || OLD"),
+    "rebuild_hides_obstacle": ("cluster/scheduler.cc", "note_rebuild_obstacles(&wanted", "if (!BUG) OLD"),
+    "rebuild_ignores_return": ("rebuild/rebuild_job.cc", "seen.nodes.contains(member.number)", "!BUG && OLD"),
+    # A member gets no replicas after its return.
+    "rebuild_keeps_share": (
+        "control/placement_draft.cc", "node.disk_bytes = found->second.disk_bytes;",
+        "OLD for (const auto& each : state.jobs) if (BUG && each.second.kind == JobKind::rebuild && "
+        "each.second.member == number) node.takes = false;"),
     "hot_scan_misses_writes": ("hot/hot_partition.cc", "is_affected ?", "!BUG && OLD"),
     "hot_view_misses_writes": ("hot/hot_partition.cc", "if (write_back().ok())", "if (BUG || write_back().ok())"),
     "hot_write_overtakes": ("hot/hot_partition.cc", "!holds && pending_", "!BUG && OLD"),

@@ -132,7 +132,7 @@ bool Nemesis::is_possible(Fault fault) const {
 
 bool Nemesis::changes_membership() const {
   return allows(&Nemesis::change_membership) || allows(&Nemesis::part_halves) ||
-         allows(&Nemesis::change_members);
+         allows(&Nemesis::change_members) || rebuilds_members(cluster_->options());
 }
 
 bool Nemesis::allows(Fault fault) const {

@@ -57,7 +57,7 @@ class SimCluster {
   uint32_t founders() const { return options_.nodes; }
   bool members_change() const { return size() > founders(); }
   bool has_split() const { return has_split_; }  // a split has been planned
-  bool replicas_change() const { return members_change() || has_split(); }
+  bool replicas_change() const;
   // The machine on which this member's data directory is, or 0.
   uint32_t machine_of(uint32_t member);
   // The member whose data directory the machine has, also one that is gone; null: none.
@@ -71,6 +71,10 @@ class SimCluster {
   void start(uint32_t number);
   // Until released, start() leaves the node alone: its daemon stays down, whoever wants it back.
   void hold_down(uint32_t number, bool held);
+  // Blocks or unblocks all links of the node.
+  void cut_off(uint32_t number, bool is_cut_off);
+  // Unblocks the link in both directions, unless one of the nodes is cut off.
+  void reconnect(uint32_t one, uint32_t other);
   // Its operator empties the node's data directory. The daemon does not run then.
   void wipe(uint32_t number);
   void kill(uint32_t number);
@@ -181,6 +185,7 @@ class SimCluster {
   bool disk_has_failed(uint32_t number);
   std::map<uint32_t, EngineDisk> engine_disks_;  // by machine
   std::set<uint32_t> lost_;
+  std::set<uint32_t> cut_off_;
   RaftJudge lost_judge_;
   std::string violation_;
   std::vector<EntryObserver> entry_observers_;

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "sim_cluster.h"
+#include "sim_variety.h"
 
 namespace grey::sim {
 
@@ -84,6 +85,29 @@ void SimCluster::command(SimDaemon* daemon, const std::string& verb, const std::
                 trace(line + ": " + std::to_string(status) + " " + body);
                 if (done) done(status, body);
               });
+}
+
+bool SimCluster::replicas_change() const {
+  return members_change() || has_split() || rebuilds_members(options_);
+}
+
+void SimCluster::cut_off(uint32_t number, bool is_cut_off) {
+  if (is_cut_off) {
+    cut_off_.insert(number);
+  } else {
+    cut_off_.erase(number);
+  }
+  for (uint32_t other = 1; other <= size(); ++other) {
+    network_.block(number, other);
+    network_.block(other, number);
+    reconnect(number, other);
+  }
+}
+
+void SimCluster::reconnect(uint32_t one, uint32_t other) {
+  if (cut_off_.contains(one) || cut_off_.contains(other)) return;
+  network_.unblock(one, other);
+  network_.unblock(other, one);
 }
 
 void SimCluster::reinstall(uint32_t number) {

@@ -35,6 +35,9 @@ void SimDaemon::write_settings(const std::vector<uint32_t>& bootstrap_peers) {
     peers += (peers.empty() ? "" : ",") + std::string("10.0.0.") + std::to_string(number) + ":9080";
   }
   settings["node.id"] = process_->node()->name();
+  if (const std::string zone = zone_of(options_, process_->node()->number()); !zone.empty()) {
+    settings["node.zone"] = zone;
+  }
   settings["cluster.bootstrap_peers"] = peers;
   settings["cluster.bootstrap_expect"] = std::to_string(bootstrap_peers.size());
   settings["consensus.election_timeout"] = "1000ms";

@@ -40,9 +40,10 @@ inline constexpr const char* kClientsNames[] = {"mixed", "keys", "txn", "watch",
 enum class TxnFocus {
   by_seed,
   general,
-  leases,   // keys expire under the locks of delayed coordinators
-  puts,     // plain puts reach a new leader that has not applied its predecessor's locks
-  outages,  // a coordinator is cut off after its commit, until the decision is erased
+  leases,    // keys expire under the locks of delayed coordinators
+  puts,      // plain puts reach a new leader that has not applied its predecessor's locks
+  outages,   // a coordinator is cut off after its commit, until the decision is erased
+  rebuilds,  // of `combined` clients and five nodes: members stay down until they are rebuilt
   // The rest are scripted; see README.md. `stages` needs `--clients txn`, `losses` needs
   // `combined`, and the others need `watch`.
   stages,
@@ -55,8 +56,8 @@ enum class TxnFocus {
   losses,
 };
 inline constexpr const char* kTxnFocusNames[] = {
-    "any",   "general", "leases", "puts",    "outages", "stages", "stranded",
-    "polls", "sweeps",  "pages",  "revokes", "targets", "losses"};
+    "any",      "general", "leases", "puts",  "outages", "rebuilds", "stages",
+    "stranded", "polls",   "sweeps", "pages", "revokes", "targets",  "losses"};
 
 // Whether the kv target splits shards.
 enum class Splitting { by_seed, never, always };

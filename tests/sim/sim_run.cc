@@ -14,6 +14,7 @@
 #include "operations_checker.h"
 #include "partial_faults.h"
 #include "pipeline_client.h"
+#include "rebuild/rebuild_script.h"
 #include "recovery_operator.h"
 #include "rolling_restart.h"
 #include "run_report.h"
@@ -94,6 +95,11 @@ class Run {
     if (splits_shards(options))
       splits_ = std::make_unique<SplitOperator>(&cluster_, &kv_->pipelines);
     if (options.membership) membership_ = std::make_unique<MembershipChecker>(&cluster_);
+    if (rebuilds_members(options)) {
+      rebuilds_.emplace(&cluster_, [this](uint64_t until_ns, const auto& done) {
+        return advance(until_ns, done);
+      });
+    }
   }
 
   RunResult run() {
@@ -237,13 +243,17 @@ class Run {
   std::string run_watches() {
     const auto never = [] { return false; };
     const uint64_t length_ns = options_.sim_seconds * kSecondNs / kTxnRunDivisor;
+    std::string verdict = rebuilds_ ? rebuilds_->count_down() : "";
+    if (!verdict.empty()) return verdict;
     watches_->start();
     const bool transacts = combines(options_, Feature::transactions);
     if (transacts) txns_->start();
-    watches_->plan_outage(length_ns);
-    const uint64_t begin_ns = cluster_.world().now_ns();
+    if (!rebuilds_) watches_->plan_outage(length_ns);
     if (splits_) splits_->start(never);
-    std::string verdict = advance(begin_ns + split_head_start_ns(options_), never);
+    if (rebuilds_) verdict = rebuilds_->rebuild();
+    if (!verdict.empty()) return verdict;
+    const uint64_t begin_ns = cluster_.world().now_ns();
+    verdict = advance(begin_ns + split_head_start_ns(options_), never);
     txns_->faults().start(never);
     nemesis_.start(never);
     cluster_.trace("faults of this seed: " + nemesis_.allowed());
@@ -444,7 +454,7 @@ class Run {
   // Members, targets and groups come to rest, and stay so: whoever moves things to and fro never
   // does.
   std::string settle() {
-    if (!cluster_.members_change() && !splits_) return "";
+    if (!cluster_.members_change() && !splits_ && !rebuilds_) return "";
     const auto missing = [this] {
       std::string unrest = cluster_.members_judge().unrest();
       if (unrest.empty()) unrest = cluster_.unrest();
@@ -476,6 +486,7 @@ class Run {
   SimCluster cluster_;
   Nemesis nemesis_;
   std::optional<RollingRestart> rolling_;
+  std::optional<RebuildScript> rebuilds_;
   std::unique_ptr<KvActors> kv_;  // null for other targets
   std::unique_ptr<ChangeObserver> truth_;  // null without watch clients and splits
   std::unique_ptr<SplitOperator> splits_;  // see splits_shards()

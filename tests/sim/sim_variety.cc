@@ -113,7 +113,25 @@ bool combines(const SimOptions& options, Feature feature) {
 
 bool upgrades(const SimOptions& options) {
   return options.clients == Clients::combined && !has_scripted_focus(options) &&
-         has(options.seed, 63, 30);
+         options.focus != TxnFocus::rebuilds && has(options.seed, 63, 30);
+}
+
+bool rebuilds_members(const SimOptions& options) {
+  if (options.target != Target::kv || options.clients != Clients::combined || options.nodes != 5 ||
+      options.consensus || options.membership || scenario_of(options) != Scenario::fixed) {
+    return false;
+  }
+  if (options.focus != TxnFocus::by_seed) return options.focus == TxnFocus::rebuilds;
+  return has_multistep_requests(options) && !upgrades(options) && has(~options.seed, 1, 50);
+}
+
+RebuildStory rebuild_story(const SimOptions& options) {
+  return static_cast<RebuildStory>(options.seed % 5);
+}
+
+std::string zone_of(const SimOptions& options, uint32_t machine) {
+  if (!rebuilds_members(options) || rebuild_story(options) != RebuildStory::lost_zone) return "";
+  return "zone-" + std::to_string((machine + 1) / 2);
 }
 
 bool restores_keyspaces(uint64_t seed) {
@@ -126,7 +144,7 @@ bool has_multistep_requests(const SimOptions& options) {
 }
 
 bool deletes_large_range(const SimOptions& options) {
-  return has_multistep_requests(options) && options.seed % 7 == 0;
+  return has_multistep_requests(options) && options.seed % 7 == 0 && !rebuilds_members(options);
 }
 
 bool limits_leases(const SimOptions& options) {
@@ -210,7 +228,7 @@ Scenario scenario_of(const SimOptions& options) {
       options.consensus_traits.recovers ? Scenario::recovery : Scenario::careful;
   if (options.focus == TxnFocus::losses) return recovery;
   if (options.focus == TxnFocus::targets) return Scenario::careful;
-  if (has_scripted_focus(options)) return Scenario::fixed;
+  if (has_scripted_focus(options) || options.focus == TxnFocus::rebuilds) return Scenario::fixed;
   // Runs that change the membership cost several times as much.
   if (has_dense_watches(options)) {
     if (has(options.seed, 40, 70)) return Scenario::fixed;

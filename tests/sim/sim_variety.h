@@ -47,6 +47,12 @@ enum class Feature { redis, transactions, tokens, quotas, backups, retries, keys
 bool combines(const SimOptions& options, Feature feature);
 // Whether a `combined` cluster is bootstrapped at the previous feature level, and then upgraded.
 bool upgrades(const SimOptions& options);
+// Whether a `combined` run begins with members that stay down; see rebuild/rebuild_script.h.
+bool rebuilds_members(const SimOptions& options);
+enum class RebuildStory : uint8_t { two_in_turn, early_return, full_disks, lost_zone, lost_quorum };
+RebuildStory rebuild_story(const SimOptions& options);
+// The machine's node.zone, or "".
+std::string zone_of(const SimOptions& options, uint32_t machine);
 // Whether a few of a keyspace's values exceed the first allowance of a write that reads them.
 bool has_large_keyspace_values(uint64_t seed);
 // An operator restores the keyspaces to earlier revisions.

@@ -165,10 +165,7 @@ void SplitFaults::isolate(uint32_t machine, uint64_t length_ms) {
     if (other == machine) continue;
     cluster_->network().block(machine, other);
     cluster_->network().block(other, machine);
-    cluster_->after_ms(length_ms, [this, machine, other] {
-      cluster_->network().unblock(machine, other);
-      cluster_->network().unblock(other, machine);
-    });
+    cluster_->after_ms(length_ms, [this, machine, other] { cluster_->reconnect(machine, other); });
   }
 }
 
