@@ -11,12 +11,15 @@ namespace {
 
 // As for a watch: an idle leader responds every second.
 constexpr uint64_t kSilentLeaderMs = 4000;
+constexpr uint64_t kShortestBackOffNs = 100'000'000;
+constexpr uint64_t kLongestBackOffNs = 2'000'000'000;
 
 }  // namespace
 
 bool WaitingCall::Watcher::events(const KvVersionedEvent* events, uint64_t count,
                                   const KvKeyspaceStatus* status) noexcept {
   const auto alive = call->shared_from_this();
+  call->back_off_ns_ = 0;
   call->changed({events, count}, *status);
   return true;
 }
@@ -46,10 +49,16 @@ void WaitingCall::stop_waiting() {
   retries_ = false;
 }
 
-// At the node's limit of watches, the call therefore polls.
+// At the node's limit of watches, the call therefore polls. It backs off, or it would use up a low
+// rate limit and starve its client's other requests.
 void WaitingCall::retry_or_fail(KvCode code, const char* message) {
   const RpcStatus status = status_of(code, message);
   stop_waiting();
+  retry_ns_ = setting().loop->now_ns();
+  if (status.code == GrpcCode::resource_exhausted) {
+    retry_ns_ += back_off_ns_;
+    back_off_ns_ = std::clamp(2 * back_off_ns_, kShortestBackOffNs, kLongestBackOffNs);
+  }
   retries_ = code == static_cast<KvCode>(kKvCompacted) ||
              status.code == GrpcCode::resource_exhausted ||
              (status.code == GrpcCode::unavailable && !setting().needs_leader);
@@ -57,7 +66,7 @@ void WaitingCall::retry_or_fail(KvCode code, const char* message) {
 }
 
 void WaitingCall::tick() {
-  if (std::exchange(retries_, false)) return read();
+  if (setting().loop->now_ns() >= retry_ns_ && std::exchange(retries_, false)) return read();
   const auto is_silent = [](const Watcher& each) {
     return each.watch->silent_ms() > kSilentLeaderMs;
   };

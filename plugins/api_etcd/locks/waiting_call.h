@@ -47,7 +47,9 @@ class WaitingCall : public CandidateCall {
   };
 
   std::list<Watcher> watchers_;
-  bool retries_ = false;  // at the next tick
+  bool retries_ = false;  // at the first tick from `retry_ns_` on
+  uint64_t retry_ns_ = 0;
+  uint64_t back_off_ns_ = 0;  // after the next refusal for a limit
 };
 
 }  // namespace grey::etcd
