@@ -27,6 +27,15 @@ GREY_PLUGIN_DESCRIPTOR(
           .allowed = "0s..1h",
           .documentation = "Log requests that take at least this long, with where their time "
                            "went; 0s: log none."},
+         {.name = "shared_commits",
+          .type = "enum",
+          .default_text = "same_home",
+          .allowed = "same_home|any_home|none",
+          .documentation =
+              "Which conflicting cross-shard transactions commit together. same_home: those whose "
+              "first written keys are in one shard. any_home: all, which is faster on hot keys, "
+              "but the outage or loss of a shard then affects transactions that do not use it. "
+              "Use the same value on all nodes."},
          {.name = "watch_history",
           .type = "size",
           .default_text = "256MiB",

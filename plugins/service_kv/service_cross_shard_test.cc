@@ -1,5 +1,4 @@
 // Transactions across shards through whole nodes, with the coordinator stopped between its steps.
-#include <deque>
 #include <map>
 #include <set>
 
@@ -9,7 +8,6 @@
 #include "shard/txn_steps.h"
 #include "testing/backup_taker.h"
 #include "testing/service_fixture.h"
-#include "testing/txn_client.h"
 
 namespace grey::kv {
 namespace {
@@ -265,69 +263,6 @@ TEST_F(CrossShardTest, AFullDiskRefusesNewTransactionsButResolvesOpenOnes) {
   EXPECT_EQ(run(2, KvTxnVerb::add).response.code, KvCode::no_space);
   EXPECT_EQ(run(2, KvTxnVerb::get).values, (Texts{"11", "21"}));
   EXPECT_EQ(run(2, KvTxnVerb::erase).response.code, KvCode::ok);
-}
-
-// Node 1 leads, coordinates and combines.
-struct BatchCommitTest : ServiceTest {
-  void SetUp() override {
-    prepare = [](Server& server) {
-      server.node.identity.level = server.node.identity.highest_level = kCombineLevel;
-    };
-    make(3);
-    for (int i = 0; keys.size() < 8; ++i) {
-      const std::string key = std::to_string(i);
-      keys.emplace(group_of_shard(shard_of(view_of(key), 8)), key);
-    }
-    begin_puts(2, 3);  // waits for the feature level
-    ASSERT_TRUE(finish_all());
-  }
-
-  // Without a combiner, it locks only the key of the second group.
-  const TxnClient& begin_puts(uint32_t first_group, uint32_t second_group) {
-    const KvTxnOperation puts[] = {TxnClient::operation(KvTxnVerb::put, keys.at(first_group)),
-                                   TxnClient::operation(KvTxnVerb::put, keys.at(second_group))};
-    KvTxnRequest request{};
-    request.struct_size = sizeof(request);
-    request.then_operations = puts;
-    request.then_count = 2;
-    request.deadline_ns = world.now_ns + 8'000'000'000;
-    query_interface<KvTransactions>(servers[0]->kv.get())
-        ->submit(servers[0]->loop(), &request, nullptr, &clients.emplace_back());
-    return clients.back();
-  }
-  bool finish_all() {
-    const bool ended =
-        world.run_until([this] { return std::ranges::all_of(clients, &TxnClient::ended); });
-    world.run_for(100);  // for the resolves
-    return ended;
-  }
-
-  std::map<uint32_t, std::string> keys;  // by group
-  std::deque<TxnClient> clients;
-};
-
-TEST_F(BatchCommitTest, AnUnavailableHomeKeepsNoKeyOfAnotherShardLocked) {
-  // After this contention, writers of group 2's key go straight to the combiner of group 1.
-  decree.hold_commits = true;
-  for (int i = 0; i < 12; ++i) begin_puts(2, 1);
-  world.run_for(50);
-  decree.release_commits();
-  ASSERT_TRUE(finish_all());
-  ASSERT_GT(servers[0]->node.host->metrics.at("grey_txn_combined_total{}"), 2);
-
-  decree.hold_commits = true;
-  begin_puts(2, 1);
-  const TxnClient& bystander = begin_puts(2, 3);
-  world.run_for(20);
-  TestConsensus& stalled = *servers[1]->consensus;
-  stalled.behind = true;
-  decree.lead(1, 2);
-  decree.release_commits();
-  world.run_for(1500);
-  EXPECT_EQ(bystander.code, KvCode::ok);
-  stalled.behind = false;
-  for (const auto& entry : stalled.groups) entry.second->catch_up();
-  EXPECT_TRUE(finish_all());
 }
 
 }  // namespace

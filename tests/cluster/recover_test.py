@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Recovery from a permanently lost quorum, with the commands of docs/disaster-recovery.md."""
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -7,11 +8,12 @@ import re
 import shlex
 import shutil
 import subprocess
+import threading
 import time
 
 from backup_test import ONE_COPY
 from corrupt_replica_test import flip_bit, put_together
-from harness import SOURCE_DIR, ClusterTest, Settings, main, quick, shard_tags, wait_until
+from harness import SOURCE_DIR, Client, ClusterTest, Settings, main, quick, shard_tags, wait_until
 
 SHARDS = 5
 KEYS = [f"{{{tag}}}key" for tag in shard_tags(SHARDS)]
@@ -63,6 +65,15 @@ def terms(node):
 
 def problems(node):
     return " ".join(node.document("/v1/cluster/status")["problems"])
+
+
+def combined_transactions(nodes):
+    total = 0.0
+    for node in nodes:
+        with Client(node.metrics_port) as client:
+            metrics = client.request("GET", "/metrics").body
+        total += sum(map(float, re.findall(rb"\ngrey_txn_combined_total (\S+)", metrics)))
+    return total
 
 
 class Recover(ClusterTest):
@@ -283,6 +294,48 @@ class Recover(ClusterTest):
         self.assertEqual(served(survivor, "get", KEYS[shard] + "/secret\x1b").status, 404)
         self.greyctl(survivor, "recover acknowledge --timeout 60s")
         self.assertNotIn("transaction", problems(survivor))
+
+    def test_shared_commits_outlive_a_shard_that_they_do_not_use(self):
+        """Each client raises a key of its own, and then a common counter. Half of those keys are in the lost shard."""
+        nodes = self.start(5)
+        shards = nodes[0].document("/v1/cluster/replication")["shards"]
+        hosts = [{replica["node"] for replica in shard["replicas"]} for shard in shards]
+        lost_ids = {shards[0]["leader"], min(hosts[0] - {shards[0]["leader"]})}
+        intact = next(shard for shard in range(SHARDS) if len(hosts[shard] & lost_ids) < 2)
+        counter = KEYS[next(shard for shard in range(1, SHARDS) if shard != intact)] + "/total"
+        lost = [node for node in nodes if node.id in lost_ids]
+        survivor = next(node for node in nodes if node.id not in lost_ids)
+        keys = [f"{KEYS[home]}/{number}" for home in (intact, 0) for number in range(6)]
+        acknowledged = dict.fromkeys(keys, 0)
+        stopping = threading.Event()
+
+        def add(key):
+            body = json.dumps({"then": [{"add": {"key": each, "by": 1}} for each in (key, counter)]})
+            with survivor.client(30) as client:
+                while not stopping.is_set():
+                    response = client.request("POST", "/v1/txn?timeout=5s", body)
+                    if response.status == 200:
+                        acknowledged[key] = int(response.json()["results"][0]["value"])
+
+        with concurrent.futures.ThreadPoolExecutor(len(keys)) as pool:
+            clients = [pool.submit(add, key) for key in keys]
+            try:
+                wait_until(lambda: all(acknowledged.values()) and combined_transactions(nodes) >= 50, PATIENCE_S,
+                           "shared commits", 0.1)
+                for node in lost:
+                    node.kill()
+            finally:
+                stopping.set()
+            for client in clients:
+                client.result()
+
+        def read_intact_keys():
+            return {key: int(served(survivor, "get", key).body) for key in keys[:6]}
+
+        before = read_intact_keys()
+        self.follow("Apply the plan", survivor, self.plan(survivor, lost)["digest"])
+        for key, value in read_intact_keys().items():
+            self.assertGreaterEqual(value, max(acknowledged[key], before[key]), key)
 
     def test_a_shard_without_replicas_needs_accept_empty(self):
         nodes = self.start(5)

@@ -6,6 +6,7 @@
 
 #include "grey/glue/mark.h"
 #include "grey/glue/plugin.h"
+#include "request/member_request.h"
 
 namespace grey::kv {
 
@@ -157,6 +158,8 @@ WaitReason GroupRoute::serve_remote(Operation* operation) {
 WaitReason GroupRoute::forward_to(Operation* operation, uint32_t node) {
   const Candidate* known = know(node);
   if (!known || !host_->accepts_requests(node)) return WaitReason::leader;
+  // The transaction may not need this shard, and would be left in doubt.
+  if (is_for_combiner(*operation) && is_silent(node)) return WaitReason::leader;
   if (!order_.may_send(*operation, node)) return WaitReason::earlier_write;
   if (known->not_before_ns > host_->loop()->now_ns())
     return known->splits ? WaitReason::split : WaitReason::leader;

@@ -3,6 +3,7 @@
 
 #include "grey/glue/mark.h"
 #include "request/group_route.h"
+#include "request/member_request.h"
 
 namespace grey::kv {
 namespace {
@@ -48,11 +49,13 @@ void GroupRoute::tick() {
 
 // It is with a node in whose place another one has led for a while. If that node lives, it has
 // heard of its successor by then, and has had the time to say what became of the operation; more of
-// it where no answer means that nobody knows.
+// it where no answer means that nobody knows. A combiner finishes its batches through the new
+// leaders, so it is given up only if it is silent.
 bool GroupRoute::overtaken(const Operation& operation) const {
   if (operation.state != OperationState::forwarded || operation.target == leader_.node)
     return false;
   if (operation.consistency == KvConsistency::stale && !operation.is_write()) return false;
+  if (is_for_combiner(operation) && !is_silent(operation.target)) return false;
   const bool repeatable = !operation.is_write() || operation.session;
   const uint64_t timeout_ns = host_->topology().election_timeout_ns;
   const uint64_t grace_ns = repeatable ? timeout_ns / kRepeatableGraceParts : timeout_ns;

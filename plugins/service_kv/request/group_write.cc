@@ -5,6 +5,7 @@
 
 #include "grey/glue/mark.h"
 #include "request/group_route.h"
+#include "request/member_request.h"
 #include "request/txn_shared.h"
 #include "shard/txn_steps.h"
 
@@ -28,7 +29,7 @@ void GroupRoute::pump_writes() {
                                                          : dispatch(operation);
     if (reason == WaitReason::none) continue;
     // The transaction may not need this shard, and can commit without a combiner.
-    if (reason != WaitReason::backup && is_member_request(operation->payload.view())) {
+    if (reason != WaitReason::backup && is_for_combiner(*operation)) {
       complete(operation, KvCode::read_only);
       continue;
     }
@@ -53,7 +54,7 @@ WaitReason GroupRoute::write_here(Operation* operation) {
     complete(operation, KvCode::read_only);
     return WaitReason::none;
   }
-  if (is_member_request(operation->payload.view())) {
+  if (is_for_combiner(*operation)) {
     if (replica_.engine_is_full() || host_->loop()->now_ns() < replica_.drains_until_ns) {
       complete(operation, KvCode::read_only);  // this shard could not decide the batch
       return WaitReason::none;

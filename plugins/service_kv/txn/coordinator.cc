@@ -34,12 +34,15 @@ TxnAnswer refusal_for(const Operation& answer) {
 // keeps the first attempt's age, so that it eventually wins its conflicts.
 class CommitAttempt {
  public:
-  CommitAttempt(TxnJob* job, TxnId id, uint64_t age, PartRole role)
-      : job_(job), id_(id), age_(age), role_(role) {}
+  CommitAttempt(TxnJob* job, TxnId id, uint64_t age, PartRole role,
+                uint64_t step_limit_ns = UINT64_MAX)
+      : job_(job), id_(id), age_(age), role_(role), step_limit_ns_(step_limit_ns) {}
 
   Async<TxnAnswer> run();
   // It has failed without writing, and another attempt may succeed.
   bool may_retry() const { return may_retry_; }
+  // A prepare could not lock its keys.
+  bool was_denied_lock() const { return was_denied_lock_; }
 
  private:
   size_t home() const { return plan_->parts().size() - 1; }
@@ -59,11 +62,13 @@ class CommitAttempt {
   const TxnPlan* const plan_ = &*job_->plan;
   const TxnId id_;
   const uint64_t age_;
-  const PartRole role_;                    // of its prepares
+  const PartRole role_;  // of its prepares
+  const uint64_t step_limit_ns_;
   std::vector<Participant> participants_;  // that hold its locks, or may
   uint64_t reply_bytes_ = 0;
   std::optional<TxnAnswer> refusal_;  // a prepare has failed
   bool may_retry_ = false;
+  bool was_denied_lock_ = false;
 };
 
 Async<TxnAnswer> CommitAttempt::run() {
@@ -149,8 +154,13 @@ Buffer CommitAttempt::commit_command() const {
 
 Async<ShardReply> CommitAttempt::send(size_t part, Buffer command, bool idempotent) {
   router_->resolver()->send_resolves();
+  const uint64_t now_ns = router_->calls()->now_ns();
+  uint64_t deadline_ns = job_->settings.deadline_ns;
+  if (!idempotent && deadline_ns > now_ns) {
+    deadline_ns = now_ns + std::min(deadline_ns - now_ns, step_limit_ns_);
+  }
   return router_->calls()->ask_shard({OperationKind::txn_step, plan_->parts()[part].group,
-                                      std::move(command), job_->settings.deadline_ns, idempotent});
+                                      std::move(command), deadline_ns, idempotent});
 }
 
 bool CommitAttempt::take_reply(size_t part, const Operation& answer) {
@@ -163,6 +173,7 @@ Async<> CommitAttempt::prepare(size_t part, Buffer command) {
   const bool succeeded = take_reply(part, *answer);
   const bool in_doubt = answer->code == KvCode::ok || answer->code == KvCode::unknown_outcome;
   if (in_doubt) participants_.push_back({answer->group, job_->replies[part].revision});
+  if (answer->code == kKeyLocked) was_denied_lock_ = true;
   if (!succeeded && (!refusal_ || may_retry_)) {
     may_retry_ = in_doubt || answer->code == kKeyLocked;
     refusal_ = in_doubt ? TxnAnswer{KvCode::read_only, kNoResponse} : refusal_for(*answer);
@@ -237,8 +248,9 @@ Async<TxnAnswer> coordinate_txn(TxnJob* job) {
   TxnId id;
   uint64_t age = 0;
   CombinerClient combiner(job);
+  uint32_t denied_locks = 0;
   for (uint32_t retries = 0;; ++retries) {
-    if (combiner.should_ask(retries)) {
+    if (combiner.should_ask(denied_locks)) {
       if (age == 0) age = router->txn_shared()->next_id(0).birth;
       std::optional<TxnAnswer> combined = co_await combiner.ask(age);
       if (combined) co_return std::move(*combined);
@@ -251,12 +263,22 @@ Async<TxnAnswer> coordinate_txn(TxnJob* job) {
                           combiner.may_ask() ? PartRole::combinable : PartRole::plain);
     TxnAnswer answer = co_await attempt.run();
     if (!attempt.may_retry()) co_return std::move(answer);
+    if (attempt.was_denied_lock()) ++denied_locks;
     const uint64_t longest_ns = kFirstBackoffNs << std::min(retries, kBackoffDoublings);
     const uint64_t pause_ns = router->host()->random()->next() % longest_ns;
     if (!co_await calls->retry_after(pause_ns, last_attempt_ns)) co_return std::move(answer);
     router->txn_shared()->conflicts->add(1);
     ++job->steps.restarts;
   }
+}
+
+Async<TxnAnswer> attempt_txn(TxnJob* job, uint64_t age, uint64_t step_limit_ns) {
+  Router* router = job->router;
+  job->replies = std::vector<PartReply>(job->plan->parts().size());
+  const TxnId id = router->txn_shared()->next_id(router->current_topology()->own_number);
+  CommitAttempt attempt(job, id, age, PartRole::plain, step_limit_ns);
+  TxnAnswer answer = co_await attempt.run();
+  co_return std::move(answer);
 }
 
 }  // namespace grey::kv

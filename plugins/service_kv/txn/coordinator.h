@@ -42,6 +42,10 @@ struct TxnJob {
 // Always suspends.
 Async<TxnAnswer> coordinate_txn(TxnJob* job);
 
+// One attempt for a job with several parts, without a combiner. The prepares and the commit get at
+// most `step_limit_ns` each. Always suspends.
+Async<TxnAnswer> attempt_txn(TxnJob* job, uint64_t age, uint64_t step_limit_ns);
+
 }  // namespace grey::kv
 
 #endif  // GREY_SERVICE_KV_COORDINATOR_H_

@@ -72,8 +72,7 @@ TxnBatch::TxnBatch(const BatchMembers* members) : members_(members) {
       if (!part.program.only_reads()) ++shard.writers;
       shard.is_stamped = shard.is_stamped || part.program.is_stamped();
     }
-    if (member->session)
-      shards_[member->plan.parts().back().group].session_members.push_back(member.get());
+    if (member->session) shards_[member->home()].session_members.push_back(member.get());
   }
 }
 

@@ -9,14 +9,9 @@
 namespace grey::kv {
 namespace {
 
-// These two limit how long one shard, or one locked key, delays the members that do not need it.
-// The first is below the time after which the other shards drop a contended lock.
-constexpr uint64_t kBatchHoldNs = 600'000'000;
-constexpr uint64_t kMemberConflictNs = 500'000'000;
-
 class BatchCommit {
  public:
-  BatchCommit(Router* router, const BatchMembers* members);
+  BatchCommit(Router* router, const BatchMembers* members, StepLimit* limit);
 
   Async<> run();
 
@@ -24,8 +19,9 @@ class BatchCommit {
   using Fate = BatchMember::Fate;
 
   Async<ShardReply> send(uint32_t group, const TxnPart& part, uint64_t deadline_ns);
-  uint64_t hold_deadline_ns() const {
-    return std::min(commit_by_ns_, calls_->now_ns() + kBatchHoldNs);
+  uint32_t choose_home();
+  uint64_t step_deadline_ns() const {
+    return std::min(commit_by_ns_, calls_->now_ns() + limit_->ns());
   }
   Async<> hold(uint32_t group, BatchShard* shard);
   Async<std::vector<uint64_t>> reserve_revisions(uint32_t group, size_t count,
@@ -37,24 +33,24 @@ class BatchCommit {
   Router* const router_;
   InternalCalls* const calls_ = router_->calls();
   const BatchMembers& members_;
+  StepLimit* const limit_;
   TxnBatch batch_{&members_};
   TxnPart common_;  // of all steps
   uint64_t commit_by_ns_ = UINT64_MAX;
   uint64_t verdict_by_ns_ = 0;
   std::vector<Participant> participants_;  // the shards that are held
   bool is_home_available_ = true;
+  bool is_round_measured_ = false;
 };
 
-// If possible, the home is the shard that this node was asked as the leader of, which saves a hop.
-BatchCommit::BatchCommit(Router* router, const BatchMembers* members)
-    : router_(router), members_(*members) {
+BatchCommit::BatchCommit(Router* router, const BatchMembers* members, StepLimit* limit)
+    : router_(router), members_(*members), limit_(limit) {
   const Topology& topology = *router->current_topology();
   common_.type = CommandType::prepare;
   common_.id = router->txn_shared()->next_id(topology.own_number);
   common_.age = UINT64_MAX;
   common_.epoch = topology.control->cluster.epoch;
-  common_.home = members_.front()->operation->group;
-  if (!batch_.shards().contains(common_.home)) common_.home = batch_.shards().begin()->first;
+  common_.home = choose_home();
   common_.shards = static_cast<uint32_t>(batch_.shards().size());
   common_.result_bytes = kBatchValueBytes / common_.shards;
   common_.holds_locks = true;
@@ -63,6 +59,17 @@ BatchCommit::BatchCommit(Router* router, const BatchMembers* members)
     commit_by_ns_ = std::min(commit_by_ns_, member->commit_by_ns);
     verdict_by_ns_ = std::max(verdict_by_ns_, member->operation->deadline_ns);
   }
+}
+
+// With the members' own home, their keys depend on no other shard than if each committed by itself.
+// If their homes differ, the shard that this node was asked as the leader of saves a hop.
+uint32_t BatchCommit::choose_home() {
+  const uint32_t home = members_.front()->home();
+  const auto shares_home = [home](const auto& member) { return member->home() == home; };
+  if (std::ranges::all_of(members_, shares_home)) return home;
+  GREY_MARK("txn: a batch has members with different homes");
+  const uint32_t asked = members_.front()->operation->group;
+  return batch_.shards().contains(asked) ? asked : batch_.shards().begin()->first;
 }
 
 Async<> BatchCommit::run() {
@@ -108,7 +115,8 @@ Async<ShardReply> BatchCommit::send(uint32_t group, const TxnPart& part, uint64_
 }
 
 Async<> BatchCommit::hold(uint32_t group, BatchShard* shard) {
-  const uint64_t deadline_ns = hold_deadline_ns();
+  const uint64_t began_ns = calls_->now_ns();
+  const uint64_t deadline_ns = step_deadline_ns();
   const std::vector<uint8_t> sessions = shard->sessions();
   TxnPart part = common_;
   part.role = PartRole::hold;
@@ -121,6 +129,10 @@ Async<> BatchCommit::hold(uint32_t group, BatchShard* shard) {
   const size_t early = reserves ? wanted - 1 : 0;
   std::vector<uint64_t> reserved = co_await reserve_revisions(group, early, deadline_ns);
   const ShardReply held = co_await holding;
+  const bool took_round = held->code == KvCode::ok || held->code == KvCode::unknown_outcome;
+  if (took_round && !std::exchange(is_round_measured_, true)) {
+    limit_->observe(calls_->now_ns() - began_ns);
+  }
 
   std::vector<uint64_t>& revisions = shard->revisions;
   if (held->code == KvCode::ok && shard->take_state(held->value.view())) {
@@ -130,7 +142,7 @@ Async<> BatchCommit::hold(uint32_t group, BatchShard* shard) {
     }
     if (revisions.size() < wanted) {
       GREY_MARK("txn: a batch reserves revisions again");
-      reserved = co_await reserve_revisions(group, wanted - revisions.size(), hold_deadline_ns());
+      reserved = co_await reserve_revisions(group, wanted - revisions.size(), step_deadline_ns());
       revisions.insert(revisions.end(), reserved.begin(), reserved.end());
     }
   }
@@ -164,7 +176,7 @@ void BatchCommit::leave_out(uint32_t group, KvCode why) {
   }
   for (const auto& member : members_) {
     if (std::ranges::count(member->plan.parts(), group, &TxnPlan::Part::group) == 0) continue;
-    member->start_by_ns = std::min(member->start_by_ns, calls_->now_ns() + kMemberConflictNs);
+    member->start_by_ns = std::min(member->start_by_ns, calls_->now_ns() + limit_->ns());
     ++member->refusals;
     if (why != kKeyLocked) member->fate = Fate::not_now;
   }
@@ -177,7 +189,7 @@ Async<bool> BatchCommit::stage(Participant* participant) {
   TxnPart part = common_;
   part.role = PartRole::stage;
   part.body = view_of(record);
-  const ShardReply reply = co_await send(participant->group, part, commit_by_ns_);
+  const ShardReply reply = co_await send(participant->group, part, step_deadline_ns());
   participant->revision = reply->revision;
   co_return reply->code == KvCode::ok;
 }
@@ -205,11 +217,43 @@ Async<BatchMember::Fate> BatchCommit::decide() {
   co_return Fate::not_now;
 }
 
+// An ordinary commit takes one round less than a batch.
+Async<> commit_alone(Router* router, BatchMember* member, uint64_t step_limit_ns) {
+  using Fate = BatchMember::Fate;
+  GREY_MARK("txn: a combiner commits a member alone");
+  TxnJob job(router, member->plan.txn(),
+             {.deadline_ns = member->operation->deadline_ns,
+              .abort_on_error = member->abort_on_error,
+              .session = member->session,
+              .recalls_results = member->recalls_results});
+  job.memory.open(router->results(), nullptr);
+  const uint64_t now_ns = router->calls()->now_ns();
+  const uint64_t left_ns = member->commit_by_ns - std::min(now_ns, member->commit_by_ns);
+  TxnAnswer answer = co_await attempt_txn(&job, member->age, std::min(step_limit_ns, left_ns / 2));
+  if (answer.code != KvCode::ok) {
+    member->fate = answer.code == KvCode::unknown_outcome ? Fate::in_doubt : Fate::not_now;
+  } else if (answer.repeated) {
+    member->fate = Fate::not_combinable;
+  } else {
+    TxnReply reply{answer.aborted ? TxnState::aborted : TxnState::committed, answer.held};
+    reply.outcomes.at(index_of(branch_for(answer.held))) = std::move(answer.outcomes);
+    member->reply = encode_txn_reply(reply);
+    member->fate = Fate::committed;
+  }
+}
+
 }  // namespace
 
-Async<> commit_batch(Router* router, const BatchMembers* members) {
-  BatchCommit commit(router, members);
-  co_await commit.run();
+// A member that has not waited starts a batch even alone, because the batch's locks send the
+// contenders to the combiner. So does one with gets, whose values only a hold limits.
+Async<> commit_batch(Router* router, const BatchMembers* members, StepLimit* limit) {
+  BatchMember* first = members->front().get();
+  if (members->size() == 1 && first->has_waited && !first->plan.has_gets()) {
+    co_await commit_alone(router, first, limit->ns());
+  } else {
+    BatchCommit commit(router, members, limit);
+    co_await commit.run();
+  }
 }
 
 }  // namespace grey::kv

@@ -1,5 +1,6 @@
 // Batches from their forming to their resolve. One state machine stands for the only shard.
 #include "testing/shard_log_fixture.h"
+#include "txn/combine/batch_commit.h"
 #include "txn/combine/combiner.h"
 #include "txn/combine/hot_keys.h"
 
@@ -151,16 +152,28 @@ TEST_F(TxnBatchTest, OnlyConflictsConnectMembersAndNoneOvertakesTheOldest) {
   join(request({increment("c"), get_of("guard")}));
   join(request({get_of("a"), increment("b")}));
   BatchClaims running;
-  const auto batches = form_batches(&members, running, 8);
+  const auto form = [&] { return form_batches(&members, running, 8, SharedCommits::same_home); };
+  const auto batches = form();
   ASSERT_EQ(batches.size(), 2U);
   EXPECT_EQ(batches[0].size(), 3U);
 
-  running.add(batches[1]);
+  running.add(*batches[1].at(0));
   join(request({increment("c"), increment("d")}));
   join(request({increment("d")}));
-  EXPECT_TRUE(form_batches(&members, running, 8).empty());
-  running.remove(batches[1]);
-  EXPECT_EQ(form_batches(&members, running, 8).at(0).size(), 2U);
+  EXPECT_TRUE(form().empty());
+  running.remove(*batches[1].at(0));
+  EXPECT_EQ(form().at(0).size(), 2U);
+}
+
+TEST(StepLimitTest, FollowsTheRoundTimeWithinBounds) {
+  StepLimit limit;
+  const auto settled_ms = [&limit](uint64_t round_ms) {
+    for (int i = 0; i < 40; ++i) limit.observe(round_ms * 1'000'000);
+    return (limit.ns() + 500'000) / 1'000'000;
+  };
+  EXPECT_EQ(settled_ms(400), 1600U);
+  EXPECT_EQ(settled_ms(60'000), 3000U);
+  EXPECT_EQ(settled_ms(1), 600U);
 }
 
 TEST(HotKeysTest, TheLowestGroupSpreadsAlongWrittenKeysUntilItIsUnused) {

@@ -1,6 +1,7 @@
 #include "txn/combine/combiner.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <numeric>
 #include <utility>
@@ -16,6 +17,7 @@ constexpr size_t kMaxCombinerClaims = 16384;
 constexpr uint64_t kMaxCombinerBytes = 4 << 20;
 constexpr size_t kMaxRunningBatches = 16;
 constexpr size_t kMaxClaimsPerBatch = 512;
+constexpr uint64_t kStepsPerBatch = 3;
 constexpr uint64_t kCombinerTickNs = 50'000'000;
 constexpr uint64_t kBatchBackoffNs = 2'000'000;
 constexpr uint32_t kBatchBackoffDoublings = 6;
@@ -54,24 +56,38 @@ std::vector<size_t> oldest_connected(const BatchMembers& queue) {
 // Its jobs run in the router's scope.
 class Combiner {
  public:
-  explicit Combiner(Router* router) : router_(router) {}
+  Combiner(const RouterShared* shared, Router* router, SharedCommits sharing)
+      : shared_(shared), router_(router), sharing_(sharing) {}
 
   void add(Operation* operation);
 
  private:
   using Fate = BatchMember::Fate;
 
+  // The time for which a running batch keeps other members waiting. It ends early if the batch
+  // stalls, because not all that wait need the keys that the batch has locked.
+  struct Turn {
+    const BatchMembers* members;
+    uint64_t ends_ns;
+  };
+
+  bool serves(const Operation& request) const;
+  void end_turns(const std::function<bool(const Turn&)>& is_over);
   Async<> schedule_soon();
   Async<> watch_deadlines();
   void schedule();
   Async<> run(BatchMembers members);
-  void respond(std::unique_ptr<BatchMember> member, size_t batch_size);
+  void respond(std::unique_ptr<BatchMember> member);
 
+  const RouterShared* const shared_;
   Router* const router_;
+  const SharedCommits sharing_;
   InternalCalls* const calls_ = router_->calls();
   BatchMembers queue_;
-  BatchClaims running_;
-  size_t batches_ = 0;
+  std::vector<Turn> turns_;
+  BatchClaims running_;  // of `turns_`
+  BatchClaims present_;  // of all members, whether they wait or run
+  StepLimit step_limit_;
   size_t claims_ = 0;
   uint64_t bytes_ = 0;
   bool is_due_ = false;
@@ -83,7 +99,17 @@ void end_member_request(Operation* operation, KvCode code) {
   operation->resolved(ProposalOutcome::committed, ok_status(), 0);
 }
 
+// Members that stayed with a node that stops would be left in doubt, and those with a former leader
+// would compete with its successor's batches.
+bool Combiner::serves(const Operation& request) const {
+  if (calls_->stopping() || shared_->draining.load(std::memory_order_relaxed)) return false;
+  const ShardReplica* replica = router_->replica(request.group);
+  return replica && replica->leads();
+}
+
 void Combiner::add(Operation* operation) {
+  if (sharing_ == SharedCommits::none) return end_member_request(operation, kNotCombinable);
+  if (!serves(*operation)) return end_member_request(operation, kNoCombiner);
   if (claims_ >= kMaxCombinerClaims || bytes_ >= kMaxCombinerBytes)
     return end_member_request(operation, kNotCombinedNow);
   TxnPart request;
@@ -101,6 +127,7 @@ void Combiner::add(Operation* operation) {
   member->start_by_ns = operation->deadline_ns - left_ns / 2;
   member->commit_by_ns = operation->deadline_ns - left_ns / 4;
   member->has_waited = running_.block(*member);
+  present_.add(*member);
   claims_ += member->keys.size();
   bytes_ += operation->payload.size();
   if (!member->has_waited && !is_due_) calls_->spawn(schedule_soon());
@@ -126,34 +153,48 @@ Async<> Combiner::watch_deadlines() {
   is_watching_ = false;
 }
 
-void Combiner::schedule() {
-  for (auto& member : queue_) {
-    if (calls_->stopping() || calls_->now_ns() >= member->start_by_ns)
-      respond(std::move(member), 0);
-  }
-  std::erase(queue_, nullptr);
-  for (BatchMembers& members : form_batches(&queue_, running_, kMaxRunningBatches - batches_)) {
-    calls_->spawn(run(std::move(members)));
-  }
+void Combiner::end_turns(const std::function<bool(const Turn&)>& is_over) {
+  std::erase_if(turns_, [&](const Turn& turn) {
+    if (!is_over(turn)) return false;
+    for (const auto& member : *turn.members) running_.remove(*member);
+    return true;
+  });
 }
 
+void Combiner::schedule() {
+  end_turns([this](const Turn& turn) { return calls_->now_ns() >= turn.ends_ns; });
+  for (auto& member : queue_) {
+    if (!serves(*member->operation) || calls_->now_ns() >= member->start_by_ns)
+      respond(std::move(member));
+  }
+  std::erase(queue_, nullptr);
+  const size_t most = kMaxRunningBatches - turns_.size();
+  for (BatchMembers& members : form_batches(&queue_, running_, most, sharing_)) {
+    calls_->spawn(run(std::move(members)));
+  }
+  for (const auto& member : queue_) member->has_waited = true;
+}
+
+// A batch counts as a client's request, so a graceful stop waits for it.
 Async<> Combiner::run(BatchMembers members) {
-  ++batches_;
-  running_.add(members);
-  co_await commit_batch(router_, &members);
+  router_->begun(0);
+  turns_.push_back({&members, calls_->now_ns() + kStepsPerBatch * step_limit_.ns()});
+  for (const auto& member : members) running_.add(*member);
+  co_await commit_batch(router_, &members, &step_limit_);
   const auto waits = [](const auto& member) { return member->fate == Fate::waits; };
   if (std::ranges::all_of(members, waits)) {
     router_->txn_shared()->conflicts->add(1);
     const uint32_t doublings = std::min(members.front()->refusals, kBatchBackoffDoublings);
     co_await calls_->sleep(router_->host()->random()->next() % (kBatchBackoffNs << doublings));
   }
-  running_.remove(members);
-  --batches_;
+  end_turns([&members](const Turn& turn) { return turn.members == &members; });
+  router_->ended(0);
+  for (const auto& member : members) member->contenders = present_.contenders(*member);
   for (auto& member : members) {
     if (waits(member)) {
       member->has_waited = true;
     } else {
-      respond(std::move(member), members.size());
+      respond(std::move(member));
     }
   }
   std::erase(members, nullptr);
@@ -163,39 +204,44 @@ Async<> Combiner::run(BatchMembers members) {
 }
 
 // The reply's last byte tells the member's node how contended its keys are.
-void Combiner::respond(std::unique_ptr<BatchMember> member, size_t batch_size) {
+void Combiner::respond(std::unique_ptr<BatchMember> member) {
   Operation* operation = member->operation;
+  present_.remove(*member);
   claims_ -= member->keys.size();
   bytes_ -= operation->payload.size();
   if (member->fate == Fate::in_doubt) return end_member_request(operation, KvCode::unknown_outcome);
   if (member->fate == Fate::not_combinable) return end_member_request(operation, kNotCombinable);
-  if (member->fate != Fate::committed) return end_member_request(operation, kNotCombinedNow);
-  const size_t contenders = std::min<size_t>(batch_size + (member->has_waited ? 1 : 0), UINT8_MAX);
+  if (member->fate != Fate::committed) {
+    return end_member_request(operation, serves(*operation) ? kNotCombinedNow : kNoCombiner);
+  }
   operation->value = Buffer::allocate(member->reply.size() + 1);
   *std::copy_n(member->reply.data(), member->reply.size(), operation->value.mutable_data()) =
-      static_cast<uint8_t>(contenders);
+      static_cast<uint8_t>(std::min<size_t>(member->contenders, UINT8_MAX));
   end_member_request(operation, KvCode::ok);
+}
+
+SharedCommits configured_sharing(ConfigView* config) {
+  const char* text = config->text("shared_commits");
+  const std::string_view name = text ? text : "";
+  if (name == "any_home") return SharedCommits::any_home;
+  return name == "none" ? SharedCommits::none : SharedCommits::same_home;
 }
 
 }  // namespace
 
-void BatchClaims::add(const BatchMembers& members) {
-  for (const auto& member : members) {
-    for (const KeyClaim& claim : member->keys) {
-      Users& users = keys_[hash_of_claim(claim)];
-      ++users.all;
-      if (claim.exclusive) ++users.writers;
-    }
+void BatchClaims::add(const BatchMember& member) {
+  for (const KeyClaim& claim : member.keys) {
+    Users& users = keys_[hash_of_claim(claim)];
+    ++users.all;
+    if (claim.exclusive) ++users.writers;
   }
 }
 
-void BatchClaims::remove(const BatchMembers& members) {
-  for (const auto& member : members) {
-    for (const KeyClaim& claim : member->keys) {
-      const auto users = keys_.find(hash_of_claim(claim));
-      if (claim.exclusive) --users->second.writers;
-      if (--users->second.all == 0) keys_.erase(users);
-    }
+void BatchClaims::remove(const BatchMember& member) {
+  for (const KeyClaim& claim : member.keys) {
+    const auto users = keys_.find(hash_of_claim(claim));
+    if (claim.exclusive) --users->second.writers;
+    if (--users->second.all == 0) keys_.erase(users);
   }
 }
 
@@ -206,37 +252,52 @@ bool BatchClaims::block(const BatchMember& member) const {
   });
 }
 
-std::vector<BatchMembers> form_batches(BatchMembers* queue, const BatchClaims& running,
-                                       size_t most) {
-  struct Forming {
-    size_t batch = 0;
-    size_t claims = 0;
-  };
+size_t BatchClaims::contenders(const BatchMember& member) const {
+  size_t most = 1;
+  for (const KeyClaim& claim : locked_claims(member.plan)) {
+    const Users& users = keys_.at(hash_of_claim(claim));
+    most = std::max(most, claim.exclusive ? users.all : users.writers + 1);
+  }
+  return most;
+}
+
+std::vector<BatchMembers> form_batches(BatchMembers* queue, const BatchClaims& running, size_t most,
+                                       SharedCommits sharing) {
   std::vector<BatchMembers> batches;
   if (most == 0) return batches;
   const std::vector<size_t> oldest = oldest_connected(*queue);
-  std::unordered_map<size_t, Forming> forming;  // by oldest member
-  for (size_t i = 0; i < queue->size(); ++i) {
-    std::unique_ptr<BatchMember>& member = (*queue)[i];
-    if (running.block(*member)) continue;
-    if (oldest[i] == i && batches.size() < most) {
-      forming[i].batch = batches.size();
-      batches.emplace_back();
+  BatchClaims ahead;  // of the new batches, and of the older members that keep waiting
+  const auto is_free = [&](const BatchMember& member) {
+    return !running.block(member) && !ahead.block(member);
+  };
+  for (size_t first = 0; first < queue->size() && batches.size() < most; ++first) {
+    const BatchMember* opener = (*queue)[first].get();
+    if (!opener) continue;
+    if (!is_free(*opener)) {
+      ahead.add(*opener);
+      continue;
     }
-    const auto found = forming.find(oldest[i]);
-    if (found == forming.end() || found->second.claims >= kMaxClaimsPerBatch) continue;
-    found->second.claims += member->keys.size();
-    batches[found->second.batch].push_back(std::move(member));
+    BatchMembers& batch = batches.emplace_back();
+    size_t claims = 0;
+    for (size_t i = first; i < queue->size() && claims < kMaxClaimsPerBatch; ++i) {
+      std::unique_ptr<BatchMember>& member = (*queue)[i];
+      if (!member || oldest[i] != oldest[first] || !is_free(*member)) continue;
+      if (sharing != SharedCommits::any_home && member->home() != opener->home()) continue;
+      claims += member->keys.size();
+      batch.push_back(std::move(member));
+    }
+    for (const auto& member : batch) ahead.add(*member);
   }
   std::erase(*queue, nullptr);
   return batches;
 }
 
 void make_combiners(RouterShared* shared) {
-  shared->txns.hot_keys = std::make_shared<HotKeys>();
+  const SharedCommits sharing = configured_sharing(shared->host->config());
+  if (sharing != SharedCommits::none) shared->txns.hot_keys = std::make_shared<HotKeys>();
   for (const auto& router : shared->routers) {
     shared->txns.combiners.emplace_back(
-        std::bind_front(&Combiner::add, std::make_shared<Combiner>(router.get())));
+        std::bind_front(&Combiner::add, std::make_shared<Combiner>(shared, router.get(), sharing)));
   }
 }
 

@@ -16,7 +16,7 @@ constexpr size_t kMaxMemberItems = 64;
 // A batch has the deadline of its most urgent member.
 constexpr uint64_t kMinMemberTimeoutNs = 400'000'000;
 // A batch takes one log round more, which a chance conflict does not repay.
-constexpr uint32_t kRestartsBeforeCombining = 2;
+constexpr uint32_t kDenialsBeforeCombining = 2;
 constexpr uint64_t kHotCrowd = 3;
 constexpr uint32_t kCombinerRequests = 4;
 
@@ -47,10 +47,20 @@ bool is_combinable(const TxnPlan& plan) {
          std::ranges::none_of(txn.otherwise, needs_shard);
 }
 
+std::vector<KeyClaim> locked_claims(const TxnPlan& plan) {
+  std::vector<KeyClaim> locked;
+  for (size_t i = 0; i + 1 < plan.parts().size(); ++i) {
+    const std::vector<KeyClaim> claims = claims_of(plan.parts()[i].program);
+    locked.insert(locked.end(), claims.begin(), claims.end());
+  }
+  return locked;
+}
+
 CombinerClient::CombinerClient(TxnJob* job) : job_(job) {
   const uint64_t now_ns = job->router->calls()->now_ns();
   const TxnSettings& settings = job->settings;
-  if (job->router->current_topology()->control->cluster.level < kCombineLevel ||
+  if (!job->router->txn_shared()->hot_keys ||
+      job->router->current_topology()->control->cluster.level < kCombineLevel ||
       settings.deadline_ns < now_ns + kMinMemberTimeoutNs || job->in_doubt ||
       !is_combinable(*job->plan)) {
     return;
@@ -63,12 +73,12 @@ bool CombinerClient::may_ask() const {
   return requests_left_ != 0 && job_->router->calls()->now_ns() < until_ns_;
 }
 
-bool CombinerClient::should_ask(uint32_t restarts) const {
+bool CombinerClient::should_ask(uint32_t denied_locks) const {
   if (!may_ask()) return false;
   HotKeys& hot = *job_->router->txn_shared()->hot_keys;
   const uint64_t now_ns = job_->router->calls()->now_ns();
-  return restarts >= kRestartsBeforeCombining ||
-         (hot.may_have_any(now_ns) && hot.has_any(claims_of(job_->plan->txn()), now_ns));
+  return denied_locks >= kDenialsBeforeCombining ||
+         (hot.may_have_any(now_ns) && hot.has_any(locked_claims(*job_->plan), now_ns));
 }
 
 Buffer CombinerClient::request(uint32_t group, uint64_t age) const {
@@ -104,7 +114,9 @@ Async<std::optional<TxnAnswer>> CombinerClient::ask(uint64_t age) {
   if (answer->code == KvCode::ok && bytes.size != 0 &&
       decode_txn_reply({bytes.data, bytes.size - 1}, &reply)) {
     const uint8_t crowd = bytes.data[bytes.size - 1];
-    if (crowd == 1 || crowd >= kHotCrowd) hot->set_hot(keys, crowd != 1, calls->now_ns());
+    if (crowd == 1 || crowd >= kHotCrowd) {
+      hot->set_hot(locked_claims(plan), crowd != 1, calls->now_ns());
+    }
     co_return member_answer(plan.txn(), reply);
   }
   if (answer->code == kNotCombinable) {

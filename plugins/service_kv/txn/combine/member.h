@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "txn/coordinator.h"
 
@@ -11,10 +12,15 @@ namespace grey::kv {
 
 // A combiner's refusals. Nothing was written, and the transaction's node coordinates it itself.
 inline constexpr KvCode kNotCombinedNow = kKeyLocked;
+inline constexpr KvCode kNoCombiner = KvCode::read_only;
 inline constexpr KvCode kNotCombinable = KvCode::not_implemented;
 
 // It is small, spans shards, and needs nothing of them but its keys' records.
 bool is_combinable(const TxnPlan& plan);
+
+// The keys outside its home. Only these are locked when it commits by itself, so only a conflict on
+// them is a reason to combine it. A batch also locks the others, which must not keep batches going.
+std::vector<KeyClaim> locked_claims(const TxnPlan& plan);
 
 // Decides for one job when to turn to a combiner.
 class CombinerClient {
@@ -22,7 +28,8 @@ class CombinerClient {
   explicit CombinerClient(TxnJob* job);
 
   bool may_ask() const;
-  bool should_ask(uint32_t restarts) const;
+  // `denied_locks`: its attempts in which a prepare could not lock its keys.
+  bool should_ask(uint32_t denied_locks) const;
   // Nothing: the caller makes an attempt of its own. Always suspends.
   Async<std::optional<TxnAnswer>> ask(uint64_t age);
 
@@ -40,6 +47,8 @@ struct BatchMember : Claimant {
   // `request` has the role `member`.
   BatchMember(const TxnPart& request, const ShardMap& map);
 
+  uint32_t home() const { return plan.parts().back().group; }
+
   const TxnPlan plan;
   const std::optional<CommandSession> session;
   const bool abort_on_error;
@@ -50,6 +59,7 @@ struct BatchMember : Claimant {
   uint64_t commit_by_ns = 0;  // leaves the time for a verdict
   bool has_waited = false;    // for another batch
   uint32_t refusals = 0;      // batches that could not lock one of its shards
+  size_t contenders = 1;      // see BatchClaims::contenders()
   Fate fate = Fate::waits;
   Buffer reply;  // a TxnReply with the results of all shards, once it is evaluated
 };
