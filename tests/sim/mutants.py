@@ -143,6 +143,7 @@ SERVICE_MUTANTS = {
     "batch_forgets_sessions": ("shard/batch_steps.cc", "if (writes.empty())", "if (BUG || writes.empty())"),
     "batch_commits_unstaged": ("txn/combine/batch_commit.cc", "is_staged &&", "(BUG || is_staged) &&"),
     "member_in_doubt_runs_again": ("txn/combine/member.cc", "may_be_applied &&", "!BUG && OLD"),
+    "batch_mixes_homes": ("txn/combine/combiner.cc", "member->home() != opener->home()", "!BUG && OLD"),
     "members_share_a_revision": ("txn/combine/batch.cc", "shard.revisions.pop_back();", "if (!BUG) OLD"),
     "revisions_precede_the_hold": ("txn/combine/batch_commit.cc", "revision > held->revision", "BUG || OLD"),
     "time_goes_on_under_locks": (

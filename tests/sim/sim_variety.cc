@@ -268,6 +268,8 @@ std::map<std::string, std::string> service_options(const SimOptions& options, ui
   // Replicas with and without it must stay equal. The small sizes are exceeded often.
   static constexpr const char* kHotRecords[] = {"0B", "4KiB", "48KiB", "4MiB", "4MiB"};
   service["hot_records"] = kHotRecords[(seed + machine) % std::size(kHotRecords)];
+  // Batches of any home are larger and more frequent.
+  if (has(seed, 25, 50)) service["shared_commits"] = "any_home";
   if (limits_leases(options)) service["max_leases"] = std::to_string(kSimMaxLeases);
   return service;
 }

@@ -4,8 +4,21 @@
 
 #include "shard/txn_steps.h"
 #include "shard/txn_table.h"
+#include "sim_variety.h"
 
 namespace grey::sim {
+namespace {
+
+// A hold carries the sessions of the members whose home is its shard.
+bool has_member_of_another_home(const kv::TxnPart& part, uint32_t group) {
+  return part.role == kv::PartRole::hold && part.body.size != 0 && part.home != group;
+}
+
+bool allows_any_home(const SimOptions& options, uint32_t machine) {
+  return service_options(options, machine)["shared_commits"] == "any_home";
+}
+
+}  // namespace
 
 TxnObserver::TxnObserver(SimCluster* cluster, const ChangeObserver* truth,
                          std::function<void(const TxnEvent&)> on_step)
@@ -40,6 +53,11 @@ void TxnObserver::applying(uint32_t machine, uint32_t group, const CommittedEntr
     return;
   }
   if (is_target) report(TxnStep::prepare, part.id);
+  if (has_member_of_another_home(part, group) && !allows_any_home(cluster_->options(), machine)) {
+    cluster_->fail("foreign home: group " + std::to_string(part.home) + " decides batch " +
+                   part.id.text() + ", which has a member whose home is group " +
+                   std::to_string(group));
+  }
   if (part.role == kv::PartRole::stage) return;
   if (truth_ && truth_->was_refused(group, entry.index)) return;
   if (prepares_.try_emplace({group, part.id}, entry.index).first->second != entry.index) {

@@ -17,8 +17,9 @@ namespace grey::sim {
 class TxnObserver {
  public:
   // `on_step` is called when a leader applies a step that it has proposed. The run fails if a
-  // shard's log has two prepares with one id, except those that a seal has refused. `truth`
-  // observes entries first, and may be null in a run without splits.
+  // shard's log has two prepares with one id, except those that a seal has refused, or if a batch
+  // has members of several homes without shared_commits=any_home. `truth` observes entries first,
+  // and may be null in a run without splits.
   TxnObserver(SimCluster* cluster, const ChangeObserver* truth,
               std::function<void(const TxnEvent&)> on_step);
 
