@@ -15,21 +15,43 @@ std::vector<double> default_bounds() {
 }  // namespace
 
 struct MetricRegistry::Family {
+  struct Entry {
+    std::shared_ptr<MetricSeries> series;  // shared with visits in progress
+    bool is_permanent = false;
+
+    // Only the registry can give out a first reference, so this holds while its mutex is locked.
+    bool is_gone() const { return !is_permanent && !(series && series->is_referenced()); }
+  };
+
+  // Returns it with a reference for the caller.
+  MetricSeries* acquire(const char* labels, bool is_permanent) {
+    if (entries.size() >= sweep_at_size) sweep();  // for a process that is never visited
+    Entry& entry = entries[labels];
+    if (entry.is_gone()) entry.series = std::make_shared<MetricSeries>(kind, labels, bounds);
+    entry.is_permanent = entry.is_permanent || is_permanent;
+    entry.series->retain();
+    return entry.series.get();
+  }
+
+  void sweep() {
+    std::erase_if(entries, [](const auto& each) { return each.second.is_gone(); });
+    sweep_at_size = 2 * entries.size() + 1;
+  }
+
   grey::MetricKind kind;
   std::string help;
   std::vector<double> bounds;
-  std::map<std::string, std::unique_ptr<MetricSeries>> series;
+  std::map<std::string, Entry> entries;  // by labels
+  size_t sweep_at_size = 1;
 };
 
 MetricRegistry::MetricRegistry() = default;
 MetricRegistry::~MetricRegistry() = default;
 
-grey::Instrument* MetricRegistry::MeterFace::instrument(grey::MetricKind kind, const char* name,
-                                                        const char* help, const char* labels,
-                                                        const double* bounds,
-                                                        uint32_t bound_count) noexcept {
-  std::lock_guard lock(registry_.families_mutex_);
-  auto& family = registry_.families_[name];
+MetricRegistry::Family& MetricRegistry::family(grey::MetricKind kind, const char* name,
+                                               const char* help, const double* bounds,
+                                               uint32_t bound_count) {
+  auto& family = families_[name];
   if (!family) {
     family = std::make_unique<Family>();
     family->kind = kind;
@@ -39,9 +61,28 @@ grey::Instrument* MetricRegistry::MeterFace::instrument(grey::MetricKind kind, c
           bounds ? std::vector<double>(bounds, bounds + bound_count) : default_bounds();
     }
   }
-  auto& series = family->series[labels];
-  if (!series) series = std::make_unique<MetricSeries>(family->kind, labels, family->bounds);
-  return series.get();
+  return *family;
+}
+
+grey::Object* MetricRegistry::MeterFace::query(const char* interface_id) noexcept {
+  grey::Object* own = Borrowed::query(interface_id);
+  return own ? own : registry_.transient_.query(interface_id);
+}
+
+grey::Instrument* MetricRegistry::MeterFace::instrument(grey::MetricKind kind, const char* name,
+                                                        const char* help, const char* labels,
+                                                        const double* bounds,
+                                                        uint32_t bound_count) noexcept {
+  std::lock_guard lock(registry_.families_mutex_);
+  return registry_.family(kind, name, help, bounds, bound_count).acquire(labels, true);
+}
+
+grey::Instrument* MetricRegistry::TransientFace::instrument(grey::MetricKind kind, const char* name,
+                                                            const char* help, const char* labels,
+                                                            const double* bounds,
+                                                            uint32_t bound_count) noexcept {
+  std::lock_guard lock(registry_.families_mutex_);
+  return registry_.family(kind, name, help, bounds, bound_count).acquire(labels, false);
 }
 
 void MetricRegistry::HubFace::visit(grey::MetricVisitor* visitor) noexcept {
@@ -52,22 +93,24 @@ void MetricRegistry::HubFace::visit(grey::MetricVisitor* visitor) noexcept {
   struct Shown {
     const std::string* name;
     const Family* family;
-    std::vector<const MetricSeries*> series;
+    std::vector<std::shared_ptr<const MetricSeries>> series;
   };
-  // Nothing is ever removed, so the pointers stay good without the lock.
+  // No family is ever removed, so the pointers stay good without the lock.
   std::vector<Shown> shown;
   {
     std::lock_guard lock(registry_.families_mutex_);
     for (const auto& [name, family] : registry_.families_) {
+      family->sweep();
+      if (family->entries.empty()) continue;
       shown.push_back({&name, family.get(), {}});
-      for (const auto& [labels, series] : family->series) {
-        shown.back().series.push_back(series.get());
+      for (const auto& [labels, entry] : family->entries) {
+        shown.back().series.push_back(entry.series);
       }
     }
   }
   for (const Shown& entry : shown) {
     visitor->family(entry.family->kind, entry.name->c_str(), entry.family->help.c_str());
-    for (const MetricSeries* series : entry.series) series->show(visitor);
+    for (const auto& series : entry.series) series->show(visitor);
   }
 }
 

@@ -9,14 +9,16 @@
 #include <vector>
 
 #include "grey/meter.h"
+#include "grey/transient_meter.h"
 #include "host/borrowed.h"
 
 namespace greyd {
 
 class MetricSeries;
 
-// Families come in order of names, series in order of labels. Series live as long as the registry
-// and are never removed: labels must come from small sets. A gauge that is set to NaN is not shown.
+// Families come in order of names, series in order of labels. A series of the Meter lives as long
+// as the registry, so its labels must come from small sets. One of the TransientMeter goes with its
+// last reference. A gauge that is set to NaN is not shown.
 // Any thread.
 class MetricRegistry {
  public:
@@ -34,6 +36,18 @@ class MetricRegistry {
   class MeterFace final : public Borrowed<grey::Meter> {
    public:
     explicit MeterFace(MetricRegistry& registry) : registry_(registry) {}
+    grey::Object* query(const char* interface_id) noexcept override;
+    grey::Instrument* instrument(grey::MetricKind kind, const char* name, const char* help,
+                                 const char* labels, const double* bounds,
+                                 uint32_t bound_count) noexcept override;
+
+   private:
+    MetricRegistry& registry_;
+  };
+
+  class TransientFace final : public Borrowed<grey::TransientMeter> {
+   public:
+    explicit TransientFace(MetricRegistry& registry) : registry_(registry) {}
     grey::Instrument* instrument(grey::MetricKind kind, const char* name, const char* help,
                                  const char* labels, const double* bounds,
                                  uint32_t bound_count) noexcept override;
@@ -55,7 +69,12 @@ class MetricRegistry {
     MetricRegistry& registry_;
   };
 
+  // Needs families_mutex_.
+  Family& family(grey::MetricKind kind, const char* name, const char* help, const double* bounds,
+                 uint32_t bound_count);
+
   MeterFace meter_{*this};
+  TransientFace transient_{*this};
   HubFace hub_{*this};
   std::mutex families_mutex_;
   std::map<std::string, std::unique_ptr<Family>> families_;

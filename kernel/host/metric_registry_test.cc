@@ -7,6 +7,8 @@
 #include <thread>
 #include <vector>
 
+#include "grey/glue/transient_series.h"
+
 namespace greyd {
 namespace {
 
@@ -33,6 +35,45 @@ std::string shown(MetricRegistry& registry) {
   Text text;
   registry.hub()->visit(&text);
   return text.out.str();
+}
+
+grey::Ref<grey::Instrument> transient(MetricRegistry& registry, const std::string& labels) {
+  return grey::transient_series(registry.meter(), MetricKind::counter, "c", "Help.", labels);
+}
+
+TEST(MetricRegistry, ATransientSeriesGoesWithItsLastReference) {
+  MetricRegistry registry;
+  auto first = transient(registry, "a");
+  auto second = transient(registry, "a");
+  first->add(1);
+  first = {};
+  second->add(1);
+  EXPECT_EQ(shown(registry), "c kind 0 Help.\n  {a} 2\n");
+  second = {};
+  first = transient(registry, "a");
+  EXPECT_EQ(shown(registry), "c kind 0 Help.\n  {a} 0\n");
+  first = {};
+  EXPECT_EQ(shown(registry), "");
+}
+
+TEST(MetricRegistry, ASeriesOfTheMeterStaysWithoutReferences) {
+  MetricRegistry registry;
+  registry.meter()->instrument(MetricKind::counter, "c", "Help.", "a", nullptr, 0)->release();
+  transient(registry, "a")->add(1);
+  EXPECT_EQ(shown(registry), "c kind 0 Help.\n  {a} 1\n");
+}
+
+TEST(MetricRegistry, SeriesComeAndGoDuringVisits) {
+  MetricRegistry registry;
+  const auto churn = [&registry] {
+    for (int i = 0; i < 2000; ++i) transient(registry, std::to_string(i % 7))->add(1);
+  };
+  std::thread first(churn);
+  std::thread second(churn);
+  for (int i = 0; i < 200; ++i) shown(registry);
+  first.join();
+  second.join();
+  EXPECT_EQ(shown(registry), "");
 }
 
 TEST(MetricRegistry, ShowsFamiliesAndSeriesInOrder) {

@@ -13,6 +13,12 @@ MetricSeries::MetricSeries(grey::MetricKind kind, std::string labels,
       bounds_(bounds),
       buckets_(kind == grey::MetricKind::histogram ? bounds.size() + 1 : 0) {}
 
+grey::Object* MetricSeries::query(const char* interface_id) noexcept {
+  grey::Object* found = Borrowed::query(interface_id);
+  if (found) retain();
+  return found;
+}
+
 void MetricSeries::add(double value) noexcept {
   if (std::isnan(value)) return;
   if (kind_ == grey::MetricKind::histogram) {

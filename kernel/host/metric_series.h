@@ -19,6 +19,12 @@ class MetricSeries final : public Borrowed<grey::Instrument> {
   // `bounds` (of a histogram) must outlive the series.
   MetricSeries(grey::MetricKind kind, std::string labels, const std::vector<double>& bounds);
 
+  // The registry owns the series. References only decide whether it is still wanted.
+  grey::Object* query(const char* interface_id) noexcept override;
+  void retain() noexcept override { references_.fetch_add(1, std::memory_order_relaxed); }
+  void release() noexcept override { references_.fetch_sub(1, std::memory_order_release); }
+  bool is_referenced() const { return references_.load(std::memory_order_acquire) != 0; }
+
   void add(double value) noexcept override;
   void set(double value) noexcept override;
 
@@ -31,6 +37,7 @@ class MetricSeries final : public Borrowed<grey::Instrument> {
   const grey::MetricKind kind_;
   const std::string labels_;
   const std::vector<double>& bounds_;
+  std::atomic<uint64_t> references_{0};
   std::atomic<double> value_{0};                // histogram: the sum
   std::vector<std::atomic<uint64_t>> buckets_;  // one more than bounds; not cumulative
 };

@@ -3,6 +3,7 @@
 #include <cstring>
 #include <utility>
 
+#include "grey/glue/transient_series.h"
 #include "grey/host_load.h"
 #include "peers/loop_links.h"
 
@@ -29,10 +30,9 @@ OutboundLink::OutboundLink(LoopLinks* links, uint32_t number, std::string addres
   timer_ = grey::Ref<grey::Timer>::adopt(links->loop()->make_timer(this));
   backoff_ns_ = links->owner().options().first_backoff_ns;
   const std::string labels = "peer=\"" + std::to_string(number) + "\"";
-  queue_bytes_ = grey::Ref<grey::Instrument>::adopt(links->owner().world().meter->instrument(
-      grey::MetricKind::gauge, "grey_peer_send_queue_bytes",
-      "Bytes queued for sending to a peer, sampled several times a second.", labels.c_str(),
-      nullptr, 0));
+  queue_bytes_ = grey::transient_series(
+      links->owner().world().meter, grey::MetricKind::gauge, "grey_peer_send_queue_bytes",
+      "Bytes queued for sending to a peer, sampled several times a second.", labels);
 }
 
 OutboundLink::~OutboundLink() {

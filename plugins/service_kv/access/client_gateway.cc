@@ -163,7 +163,7 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   access_ = std::make_unique<AccessShared>(host);
   bulk_deletes_ = std::make_unique<BulkDeleteLog>(parts.shared->routers[0]->calls(), access_.get());
   watch_shared_ = std::make_unique<WatchShared>(host, parts.shared->consensus);
-  metrics_ = std::make_unique<RequestMetrics>(host);
+  metrics_ = std::make_unique<RequestMetrics>(host, parts.shared->routers);
   budgets_ = std::make_unique<ConnectionBudgets>(plugin_, parts.shared->memory.get());
   samplers_.resize(host->loop_count());
   watch_keys_.reserve(host->loop_count());

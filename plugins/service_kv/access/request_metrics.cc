@@ -7,7 +7,7 @@
 
 namespace grey::kv {
 
-RequestMetrics::RequestMetrics(Host* host)
+RequestMetrics::RequestMetrics(Host* host, const std::vector<std::unique_ptr<Router>>& routers)
     : host_(host),
       clock_(host->clock()),
       p99_(Ref<Instrument>::adopt(host->meter()->instrument(
@@ -15,8 +15,8 @@ RequestMetrics::RequestMetrics(Host* host)
           "99th percentile of client request latency over the last minute, in seconds; 0 when "
           "idle.",
           "", nullptr, 0))) {
-  for (uint32_t i = 0; i < host->loop_count(); ++i) {
-    loops_.push_back(std::make_unique<LoopSeries>());
+  for (const auto& router : routers) {
+    loops_.push_back(std::make_unique<LoopSeries>(host->meter(), &keyspace_labels_, router.get()));
   }
 }
 
@@ -30,7 +30,7 @@ void RequestMetrics::record(Loop* loop, RequestKind kind, KvCode code, uint64_t 
   if (code == kRateLimited) column = kCodeColumns - 1;
   Ref<Instrument>& counter = series.counters.at(column);
   const char* label = code == kRateLimited ? "rate_limited" : code_label(code);
-  if (!keyspace.empty()) keyspaces_.count(loop->index(), keyspace, kind, label);
+  if (!keyspace.empty()) own.keyspaces.count(keyspace, kind, label, code == KvCode::ok);
   if (!counter) {
     counter = Ref<Instrument>::adopt(host_->meter()->instrument(
         MetricKind::counter, "grey_kv_requests_total", "Requests completed, by operation and code.",

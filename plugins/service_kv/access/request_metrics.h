@@ -21,7 +21,7 @@ inline constexpr KvCode kRateLimited{255};
 
 class RequestMetrics {
  public:
-  explicit RequestMetrics(Host* host);
+  RequestMetrics(Host* host, const std::vector<std::unique_ptr<Router>>& routers);
 
   // On `loop`. A code without a label, such as one from a newer node, counts as `internal`.
   void record(Loop* loop, RequestKind kind, KvCode code, uint64_t started_ns,
@@ -40,6 +40,10 @@ class RequestMetrics {
     Ref<Instrument> duration;
   };
   struct LoopSeries {
+    LoopSeries(Meter* meter, KeyspaceLabels* labels, Router* router)
+        : keyspaces(meter, labels, router) {}
+
+    KeyspaceCounters keyspaces;
     LatencyWindow window;
     LatencyWindow reported;
     std::array<Series, kRequestKinds.size()> kinds;
@@ -48,8 +52,8 @@ class RequestMetrics {
   Host* const host_;
   Clock* const clock_;
   const Ref<Instrument> p99_;
+  KeyspaceLabels keyspace_labels_;
   std::vector<std::unique_ptr<LoopSeries>> loops_;
-  KeyspaceCounters keyspaces_{host_->meter(), host_->loop_count()};
 };
 
 }  // namespace grey::kv

@@ -28,8 +28,7 @@ class QuotaMetrics {
 
   Meter* const meter_;
   Ref<Instrument> exceeded_;
-  // By prefix. The host cannot remove a series, so those of a deleted quota stay at 0.
-  std::map<std::string, Series> series_;
+  std::map<std::string, Series> series_;  // by prefix
 };
 
 }  // namespace grey::kv

@@ -5,6 +5,7 @@
 
 #include "grey/glue/sized.h"
 #include "shard/shard_clock.h"
+#include "testing/transient_sums.h"
 
 namespace grey::kv::testing {
 namespace {
@@ -329,7 +330,10 @@ struct TestHost::Parts {
   };
   class M final : public testkit::Service<Meter> {
    public:
-    explicit M(std::map<std::string, double>* metrics) : metrics_(metrics) {}
+    explicit M(std::map<std::string, double>* metrics) : metrics_(metrics), transient_(metrics) {}
+    Object* query(const char* interface_id) noexcept override {
+      return std::strcmp(interface_id, TransientMeter::kInterfaceId) == 0 ? &transient_ : nullptr;
+    }
     Instrument* instrument(MetricKind, const char* name, const char*, const char* labels,
                            const double*, uint32_t) noexcept override {
       double* sum = &(*metrics_)[std::string(name) + "{" + labels + "}"];
@@ -340,6 +344,7 @@ struct TestHost::Parts {
    private:
     std::map<std::string, double>* metrics_;
     std::vector<std::unique_ptr<SumInstrument>> instruments_;
+    TransientSums transient_;
   };
   class H final : public testkit::Service<MetricsHub> {
    public:

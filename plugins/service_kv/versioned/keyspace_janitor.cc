@@ -9,6 +9,7 @@
 #include "runtime/loops.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "versioned/keyspace_call.h"
+#include "versioned/keyspace_ports.h"
 
 namespace grey::kv {
 
@@ -53,7 +54,7 @@ class KeyspaceJanitor::LoopJanitor {
       const uint32_t group = replica->group_number();
       if (group == kControlGroup || !replica->machine()) continue;
       for (const auto& [root, count] : replica->machine()->keyspaces().take_early_compactions()) {
-        monitor_->count_early_compactions(keyspace_name(root), count);
+        monitor_->count_early_compactions(group, keyspace_name(root), count);
       }
       monitor_->set_leads(group, replica->owns_slots() && replica->leads());
       if (!replica->owns_slots() || (!replica->leads() && !replica->caught_up())) continue;
@@ -137,8 +138,6 @@ class KeyspaceJanitor::LoopJanitor {
       const KeyspaceState state = read_keyspace_state(&reader);
       const std::string root = keyspace_root(text_of(item.key));
       states.emplace(text_of(item.key), state);
-      // So that the first one shows as an increase.
-      monitor_->count_early_compactions(text_of(item.key), 0);
       const bool is_too_large =
           state.has_older_changes() && exceeds_limit(root, state.status.history_bytes);
       if (!is_too_large && state.has_older_changes())
@@ -198,7 +197,11 @@ KeyspaceJanitor::KeyspaceJanitor(RouterShared* shared, HistoryLimit* history)
         std::make_unique<LoopJanitor>(router.get(), retention_ns / kNsPerMs, history, &monitor_));
   }
   scope_.spawn(measure_history_disk(&scope_, shared, history));
-  scope_.every(kJanitorPeriodNs, [this] {
+  const LimitGauge ports(shared->host->meter(), "keyspace_ports", kMaxKeyspacePorts);
+  scope_.every(kJanitorPeriodNs, [this, ports, router = shared->routers[0].get()] {
+    if (const auto& topology = router->current_topology()) {
+      ports.set(keyspace_ports_of(*topology->control).size());
+    }
     monitor_.report_imports(scope_.now_ns());
     for (const auto& each : loops_) post(each->loop(), [&each] { each->visit_shards(); });
   });

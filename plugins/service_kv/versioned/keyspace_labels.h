@@ -1,9 +1,10 @@
-// Bounds the number of keyspaces that metrics name, because the host cannot remove a series.
+// Bounds the number of keyspaces that metrics name at a time.
 #ifndef GREY_SERVICE_KV_VERSIONED_KEYSPACE_LABELS_H_
 #define GREY_SERVICE_KV_VERSIONED_KEYSPACE_LABELS_H_
 
+#include <map>
+#include <memory>
 #include <mutex>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -20,16 +21,31 @@ inline std::string keyspace_label(std::string_view name) {
 // Any thread.
 class KeyspaceLabels {
  public:
-  // Returns `name` if it is among the first that were asked for, and otherwise kOtherKeyspaces.
-  std::string_view admit(std::string_view name) {
+  // A name keeps its place while a copy of its claim exists. A claim must not outlive this.
+  using Claim = std::shared_ptr<const void>;
+
+  // Null if all places are taken by other names.
+  Claim admit(std::string_view name) {
     const std::lock_guard lock(mutex_);
-    if (names_.size() < kMaxLabelledKeyspaces) names_.emplace(name);
-    return names_.contains(name) ? name : kOtherKeyspaces;
+    auto entry = holders_.find(name);
+    if (entry == holders_.end()) {
+      if (holders_.size() == kMaxLabelledKeyspaces) return nullptr;
+      entry = holders_.emplace(name, 0).first;
+    }
+    ++entry->second;
+    return {this, [this, entry](const void*) { release(entry); }};
   }
 
  private:
+  using Holders = std::map<std::string, size_t, std::less<>>;
+
+  void release(Holders::iterator entry) {
+    const std::lock_guard lock(mutex_);
+    if (--entry->second == 0) holders_.erase(entry);
+  }
+
   std::mutex mutex_;
-  std::set<std::string, std::less<>> names_;
+  Holders holders_;  // the number of claims, by name
 };
 
 }  // namespace grey::kv

@@ -1,5 +1,6 @@
 #include "versioned/keyspace_monitor.h"
 
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,33 @@ namespace {
 
 constexpr char kRunningImportTopic[] = "keyspaces.importing";
 
+struct KeyspaceGauge {
+  const char* name;
+  const char* help;
+  double (*value)(const KvKeyspaceStatus&);
+};
+
+template <auto Field>
+double keyspace_figure(const KvKeyspaceStatus& status) {
+  return static_cast<double>(status.*Field);
+}
+
+constexpr std::array<KeyspaceGauge, 5> kKeyspaceGauges = {{
+    {"grey_kv_keyspace_keys", "Current keys of a keyspace in this node's replica.",
+     keyspace_figure<&KvKeyspaceStatus::keys>},
+    {"grey_kv_keyspace_bytes",
+     "Size of the current keys and values of a keyspace in this node's replica.",
+     keyspace_figure<&KvKeyspaceStatus::bytes>},
+    {"grey_kv_keyspace_history_bytes",
+     "Size of the history of a keyspace in this node's replica, which compaction frees.",
+     keyspace_figure<&KvKeyspaceStatus::history_bytes>},
+    {"grey_kv_keyspace_revision", "Revision of a keyspace in this node's replica.",
+     keyspace_figure<&KvKeyspaceStatus::revision>},
+    {"grey_kv_keyspace_compacted_revision",
+     "Revision up to which a keyspace is compacted in this node's replica.",
+     keyspace_figure<&KvKeyspaceStatus::compacted>},
+}};
+
 std::string named_keyspaces(const std::vector<std::string>& names) {
   return (names.size() == 1 ? "the keyspace " : "the keyspaces ") + first_names(names);
 }
@@ -17,7 +45,9 @@ std::string named_keyspaces(const std::vector<std::string>& names) {
 }  // namespace
 
 KeyspaceMonitor::KeyspaceMonitor(Meter* meter, Ref<Notices> notices)
-    : meter_(meter), notices_(std::move(notices)) {}
+    : meter_(meter),
+      notices_(std::move(notices)),
+      limit_(meter, "keyspace_labels", kMaxLabelledKeyspaces) {}
 
 void KeyspaceMonitor::update(uint32_t group, const States& states, uint64_t now_ns) {
   const std::lock_guard lock(mutex_);
@@ -28,9 +58,12 @@ void KeyspaceMonitor::update(uint32_t group, const States& states, uint64_t now_
     // A split's child has a higher number, and may report before its parent is forgotten.
     if (group < keyspace.group) continue;
     const bool has_changed = is_new || keyspace.state.written != state.written;
-    keyspace = {group, state, has_changed ? now_ns : keyspace.changed_ns};
-    set_gauges(name, state.status);
+    keyspace.group = group;
+    keyspace.state = state;
+    if (has_changed) keyspace.changed_ns = now_ns;
+    update_series(name, &keyspace);
   }
+  limit_.set(keyspaces_.size());
 }
 
 void KeyspaceMonitor::set_leads(uint32_t group, bool leads) {
@@ -46,42 +79,46 @@ void KeyspaceMonitor::forget(uint32_t group) {
 }
 
 void KeyspaceMonitor::erase_others(uint32_t group, const States& kept) {
-  std::erase_if(keyspaces_, [&](const Keyspaces::value_type& each) {
-    const bool is_gone = each.second.group == group && !kept.contains(each.first);
-    if (is_gone) set_gauges(each.first, {});
-    return is_gone;
+  const size_t erased = std::erase_if(keyspaces_, [&](const Keyspaces::value_type& each) {
+    return each.second.group == group && !kept.contains(each.first);
   });
+  if (erased == 0) return;
+  limit_.set(keyspaces_.size());
+  for (auto& [name, keyspace] : keyspaces_) {
+    if (!keyspace.label) update_series(name, &keyspace);
+  }
 }
 
-void KeyspaceMonitor::set_gauges(const std::string& name, const KvKeyspaceStatus& status) {
-  if (labels_.admit(name) == kOtherKeyspaces) return;
-  const std::string label = keyspace_label(name);
-  const auto set = [&](const char* metric, const char* help, auto value) {
-    Ref<Instrument>::adopt(
-        meter_->instrument(MetricKind::gauge, metric, help, label.c_str(), nullptr, 0))
-        ->set(static_cast<double>(value));
-  };
-  set("grey_kv_keyspace_keys", "Current keys of a keyspace in this node's replica.", status.keys);
-  set("grey_kv_keyspace_bytes",
-      "Size of the current keys and values of a keyspace in this node's replica.", status.bytes);
-  set("grey_kv_keyspace_history_bytes",
-      "Size of the history of a keyspace in this node's replica, which compaction frees.",
-      status.history_bytes);
-  set("grey_kv_keyspace_revision",
-      "Revision of a keyspace in this node's replica; 0 once it is deleted or the replica has "
-      "moved.",
-      status.revision);
-  set("grey_kv_keyspace_compacted_revision",
-      "Revision up to which a keyspace is compacted in this node's replica.", status.compacted);
-}
-
-void KeyspaceMonitor::count_early_compactions(std::string_view name, uint64_t count) {
-  Ref<Instrument>::adopt(
-      meter_->instrument(MetricKind::counter, "grey_kv_keyspace_early_compactions_total",
+// The counter is made before it counts, so that the first compaction shows as an increase.
+void KeyspaceMonitor::update_series(const std::string& name, Keyspace* keyspace) {
+  if (!keyspace->label) {
+    keyspace->label = labels_.admit(name);
+    const std::string label = keyspace_label(keyspace->label ? name : kOtherKeyspaces);
+    keyspace->early_compactions =
+        transient_series(meter_, MetricKind::counter, "grey_kv_keyspace_early_compactions_total",
                          "Compactions of a keyspace's history because it had reached its size "
                          "limit, counted by the shard's leader.",
-                         keyspace_label(labels_.admit(name)).c_str(), nullptr, 0))
-      ->add(static_cast<double>(count));
+                         label);
+    if (!keyspace->label) return;
+    for (const KeyspaceGauge& gauge : kKeyspaceGauges) {
+      keyspace->gauges.push_back(
+          transient_series(meter_, MetricKind::gauge, gauge.name, gauge.help, label));
+    }
+  }
+  for (size_t i = 0; i < kKeyspaceGauges.size(); ++i) {
+    keyspace->gauges[i]->set(kKeyspaceGauges.at(i).value(keyspace->state.status));
+  }
+}
+
+void KeyspaceMonitor::count_early_compactions(uint32_t group, std::string_view name,
+                                              uint64_t count) {
+  const std::lock_guard lock(mutex_);
+  const auto [entry, is_new] = keyspaces_.try_emplace(std::string(name));
+  if (is_new) {
+    entry->second.group = group;
+    update_series(entry->first, &entry->second);
+  }
+  entry->second.early_compactions->add(static_cast<double>(count));
 }
 
 void KeyspaceMonitor::report_imports(uint64_t now_ns) {

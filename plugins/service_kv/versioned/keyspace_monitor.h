@@ -8,7 +8,9 @@
 #include <mutex>
 #include <set>
 #include <string>
+#include <vector>
 
+#include "grey/glue/limit_gauge.h"
 #include "grey/glue/ref.h"
 #include "grey/meter.h"
 #include "grey/notices.h"
@@ -33,7 +35,7 @@ class KeyspaceMonitor {
   void set_leads(uint32_t group, bool leads);
   // The node no longer has a replica that owns the group's keys.
   void forget(uint32_t group);
-  void count_early_compactions(std::string_view name, uint64_t count);
+  void count_early_compactions(uint32_t group, std::string_view name, uint64_t count);
 
   // Brings the notices up to date.
   void report_imports(uint64_t now_ns);
@@ -43,14 +45,18 @@ class KeyspaceMonitor {
     uint32_t group = 0;
     KeyspaceState state;
     uint64_t changed_ns = 0;  // when this node has seen its last change
+    KeyspaceLabels::Claim label;  // null: it has no series of its own
+    std::vector<Ref<Instrument>> gauges;
+    Ref<Instrument> early_compactions;
   };
   using Keyspaces = std::map<std::string, Keyspace>;  // by name
 
-  void set_gauges(const std::string& name, const KvKeyspaceStatus& status);
+  void update_series(const std::string& name, Keyspace* keyspace);
   void erase_others(uint32_t group, const States& kept);
 
   Meter* const meter_;
   const Ref<Notices> notices_;
+  const LimitGauge limit_;
   KeyspaceLabels labels_;
   std::mutex mutex_;  // guards the rest
   Keyspaces keyspaces_;

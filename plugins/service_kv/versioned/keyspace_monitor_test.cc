@@ -2,7 +2,6 @@
 
 #include <gmock/gmock.h>
 
-#include "access/keyspace_counters.h"
 #include "testing/keyspace_fixture.h"
 
 namespace grey::kv {
@@ -21,6 +20,10 @@ struct KeyspaceMonitorTest : KeyspaceFixture {
   void SetUp() override {
     start();
     monitor.emplace(entry().node.host->meter(), Ref<Notices>::share(&notices));
+  }
+  void TearDown() override {
+    monitor.reset();
+    KeyspaceFixture::TearDown();
   }
   static KeyspaceState state_of(KeyspacePhase phase, uint64_t written) {
     KeyspaceState state{.phase = phase, .written = written};
@@ -65,24 +68,38 @@ TEST_F(KeyspaceMonitorTest, GaugesFollowAKeyspaceThroughASplit) {
   monitor->forget(1);
   EXPECT_EQ(metric("keys", "k"), 6);
   monitor->forget(2);
-  EXPECT_EQ(metric("keys", "k"), 0);
+  EXPECT_EQ(metric("keys", "k"), -1);
 }
 
-TEST_F(KeyspaceMonitorTest, TheNumberOfSeriesIsBounded) {
-  KeyspaceCounters counters(entry().node.host->meter(), 1);
-  const auto use = [&](size_t from, size_t to) {
-    for (size_t i = from; i < to; ++i) {
-      const std::string name = "k" + std::to_string(i);
-      monitor->update(1, {{name, state_of(KeyspacePhase::active, 1)}}, 0);
-      monitor->count_early_compactions(name, 1);
-      counters.count(0, name, RequestKind::keyspace_read, "ok");
-    }
-    return entry().node.host->metrics.size();
-  };
-  const size_t series = use(0, kMaxLabelledKeyspaces + 1);
-  EXPECT_EQ(use(kMaxLabelledKeyspaces + 1, kMaxLabelledKeyspaces + 9), series);
-  EXPECT_EQ(metric("requests_total", "(other)", R"(,operation="keyspace read",code="ok")"), 9);
+TEST_F(KeyspaceMonitorTest, OnlyLiveKeyspacesCountAgainstTheLimitOfLabels) {
+  KeyspaceMonitor::States states;
+  for (size_t i = 0; i < kMaxLabelledKeyspaces; ++i) {
+    states["k" + std::to_string(i)] = state_of(KeyspacePhase::active, 1);
+  }
+  monitor->update(1, states, 0);
+  monitor->update(2, {{"late", state_of(KeyspacePhase::active, 7)}}, 0);
+  monitor->count_early_compactions(2, "late", 9);
+  EXPECT_EQ(metric("keys", "late"), -1);
   EXPECT_EQ(metric("early_compactions_total", "(other)"), 9);
+  states.erase("k0");
+  monitor->update(1, states, 0);
+  EXPECT_EQ(metric("keys", "k0"), -1);
+  EXPECT_EQ(metric("early_compactions_total", "k0"), -1);
+  EXPECT_EQ(metric("keys", "late"), 7);
+}
+
+TEST(KeyspaceLabelsTest, ANameKeepsItsPlaceUntilItsLastClaimEnds) {
+  KeyspaceLabels labels;
+  std::vector<KeyspaceLabels::Claim> claims;
+  claims.reserve(kMaxLabelledKeyspaces);
+  while (claims.size() < kMaxLabelledKeyspaces) {
+    claims.push_back(labels.admit(std::to_string(claims.size())));
+  }
+  KeyspaceLabels::Claim second = labels.admit("0");
+  claims.front() = nullptr;
+  EXPECT_FALSE(labels.admit("new"));
+  second = nullptr;
+  EXPECT_TRUE(labels.admit("new"));
 }
 
 TEST_F(KeyspaceMonitorTest, TheServiceExportsAKeyspaceUntilItIsDeleted) {
@@ -99,8 +116,10 @@ TEST_F(KeyspaceMonitorTest, TheServiceExportsAKeyspaceUntilItIsDeleted) {
   EXPECT_EQ(metric("requests_total", "k", R"(,operation="keyspace write",code="ok")"), 2);
   EXPECT_EQ(metric("requests_total", "k", R"(,operation="keyspace watch",code="ok")"), 1);
   act("keyspaces/delete", R"({"name":"k"})");
-  world.run_for(5000);
-  EXPECT_EQ(metric("revision", "k"), 0);
+  world.run_for(8000);
+  for (const auto& [series, value] : entry().node.host->metrics) {
+    EXPECT_THAT(series, ::testing::Not(::testing::HasSubstr(keyspace_label("k"))));
+  }
 }
 
 }  // namespace
