@@ -1,7 +1,6 @@
 #include "shard/applied_history.h"
 
 #include <cstring>
-#include <numeric>
 
 #include "grey/glue/mark.h"
 #include "shard/command_type.h"
@@ -22,6 +21,26 @@ void AppliedHistory::invalidate() {
   tail_.clear();
 }
 
+void AppliedHistory::note_read(std::string_view area, uint64_t term) {
+  use_.observe_term(term, loop_->now_ns());
+  if (const Area* found = table_.find(area)) use_.mark(*found, loop_->now_ns());
+}
+
+bool AppliedHistory::is_crowded(uint64_t term) {
+  use_.observe_term(term, loop_->now_ns());
+  return table_.is_full() && (!table_.by_use || use_.unused(table_, loop_->now_ns()).empty());
+}
+
+// The table need not be full yet, because commands in flight may fill it.
+Buffer AppliedHistory::with_unused_areas(const Buffer& command, uint64_t term) {
+  AreaCommand area;
+  if (!decode_area_command(command.view(), &area).ok() || !area.by_use) return command;
+  note_read(area.prefix, term);
+  if (table_.find(area.prefix)) return command;
+  area.unused = use_.unused(table_, loop_->now_ns());
+  return encode_area_command(area);
+}
+
 Status AppliedHistory::entry_begins(const CommittedEntry& entry, uint64_t revision) {
   if (!known_) {
     Lookup found;
@@ -34,6 +53,7 @@ Status AppliedHistory::entry_begins(const CommittedEntry& entry, uint64_t revisi
   timestamp_ms_ = entry.timestamp_ms;
   epoch_ = epoch_of(entry.term);
   next_set_ = 0;
+  use_.observe_term(entry.term, loop_->now_ns());
   if (table_.areas.empty()) return ok_status();
   AreaCommand renewal;
   const ByteView command = view_of(entry.payload);
@@ -55,6 +75,9 @@ void AppliedHistory::open_area(const AreaCommand& command) {
   changed_ = true;
   table_.limits = command.limits;
   table_.epoch = epoch_;
+  // A table without areas is not stored, so a restarted replica would not know its rules.
+  table_.by_use = command.by_use || (table_.by_use && !table_.areas.empty());
+  replace_unused(command);
   const std::string_view prefix =
       table_.is_full() && !table_.find(command.prefix) ? "" : command.prefix;
   auto area = std::ranges::find(table_.areas, prefix, &Area::prefix);
@@ -65,7 +88,21 @@ void AppliedHistory::open_area(const AreaCommand& command) {
     area = table_.areas.insert(area, {number, std::string(prefix), now, now, 0, {}});
   }
   area->renewed_ms = timestamp_ms_;
+  use_.mark(*area, loop_->now_ns());
   for (Area& each : table_.areas) trim(&each);
+  trim_by_use();
+}
+
+// A read of the replaced area, even after it was created again, ends as compacted.
+void AppliedHistory::replace_unused(const AreaCommand& command) {
+  if (command.prefix.empty() || !table_.is_full() || table_.find(command.prefix)) return;
+  for (const HistoryPosition created : command.unused) {
+    const auto area = std::ranges::find(table_.areas, created, &Area::created);
+    if (area == table_.areas.end() || area->prefix.empty()) continue;
+    erase(*area, area->complete_after, area->newest());
+    table_.areas.erase(area);
+    return;
+  }
 }
 
 // A child that was recovered may have served before, and watchers may have seen writes that it
@@ -83,18 +120,22 @@ void AppliedHistory::adopt(HistoryTable table, uint64_t revision) {
 void AppliedHistory::store_change_set(const ChangeOrigin& origin) {
   const HistoryPosition position = history_position(revision_, next_set_++);
   events_.origin = origin;
+  bool has_grown = false;
   for (Area& area : table_.areas) {
     const std::string set = encode_change_set(events_, {area.prefix});
     if (set.empty()) continue;
     append(&area, position, set);
     tail_.add(area.number, position, view_of(set));
     trim(&area);
+    has_grown = true;
   }
   events_.events.clear();
+  if (has_grown) trim_by_use();
 }
 
 void AppliedHistory::append(Area* area, HistoryPosition position, std::string_view set) {
-  if (area->segments.empty() || area->segments.back().bytes >= area_bytes() / kSegments ||
+  const uint64_t share = table_.by_use ? std::max(area_bytes(), area->bytes()) : area_bytes();
+  if (area->segments.empty() || area->segments.back().bytes >= share / kSegments ||
       timestamp_ms_ > area->segments.back().first_ms + table_.limits.retention_ms / kSegments) {
     area->segments.push_back({0, 0, timestamp_ms_, 0});
   }
@@ -116,18 +157,41 @@ void AppliedHistory::append(Area* area, HistoryPosition position, std::string_vi
 
 // Only age removes the newest segment, so that an event that is too large can still be read.
 void AppliedHistory::trim(Area* area) {
-  std::vector<HistorySegment>& segments = area->segments;
-  const auto add_bytes = [](uint64_t sum, const HistorySegment& each) { return sum + each.bytes; };
+  const std::vector<HistorySegment>& segments = area->segments;
   while (!segments.empty()) {
-    const uint64_t bytes =
-        std::accumulate(segments.begin(), segments.end(), uint64_t{0}, add_bytes);
     const bool too_old = timestamp_ms_ > segments.front().last_ms + table_.limits.retention_ms;
-    if (!too_old && (bytes <= area_bytes() || segments.size() == 1)) return;
-    GREY_MARK("watch: history is trimmed");
-    erase(*area, area->complete_after, segments.front().last);
-    area->complete_after = segments.front().last;
-    segments.erase(segments.begin());
+    const bool too_large = !table_.by_use && segments.size() > 1 && area->bytes() > area_bytes();
+    if (!too_old && !too_large) return;
+    drop_oldest_segment(area);
   }
+}
+
+// An area may use what the others leave. It keeps its equal share until it is abandoned.
+void AppliedHistory::trim_by_use() {
+  while (table_.by_use) {
+    uint64_t total_bytes = 0;
+    Area* chosen = nullptr;
+    std::pair<bool, uint64_t> highest;
+    for (Area& area : table_.areas) {
+      const uint64_t bytes = area.bytes();
+      total_bytes += bytes;
+      const bool is_abandoned = timestamp_ms_ > area.renewed_ms + table_.limits.retention_ms;
+      if (area.segments.size() < 2 || (!is_abandoned && bytes <= area_bytes())) continue;
+      if (const std::pair rank(is_abandoned, bytes); rank > highest) {
+        highest = rank;
+        chosen = &area;
+      }
+    }
+    if (!chosen || total_bytes <= table_.limits.bytes) return;
+    drop_oldest_segment(chosen);
+  }
+}
+
+void AppliedHistory::drop_oldest_segment(Area* area) {
+  GREY_MARK("watch: history is trimmed");
+  erase(*area, area->complete_after, area->segments.front().last);
+  area->complete_after = area->segments.front().last;
+  area->segments.erase(area->segments.begin());
 }
 
 void AppliedHistory::erase(const Area& area, HistoryPosition after, HistoryPosition through) {

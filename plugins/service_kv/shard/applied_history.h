@@ -11,6 +11,7 @@
 #include "shard/apply_batch.h"
 #include "shard/history_table.h"
 #include "shard/history_tail.h"
+#include "shard/history_use.h"
 #include "shard/machine_part.h"
 
 namespace grey::kv {
@@ -20,7 +21,7 @@ class AppliedHistory : public MachinePart {
  public:
   // `empty`: the partition has no data.
   AppliedHistory(Loop* loop, ApplyBatch* batch, bool empty)
-      : batch_(batch), tail_(loop), known_(empty) {}
+      : loop_(loop), batch_(batch), tail_(loop), known_(empty) {}
 
   // It is loaded with the first entry that is applied, or by KvMachine::load_history().
   bool known() const { return known_; }
@@ -43,6 +44,13 @@ class AppliedHistory : public MachinePart {
   void invalidate();
   void close() { tail_.clear(); }
 
+  // These three are for the leader of `term`.
+  void note_read(std::string_view area, uint64_t term);
+  // Whether a new area would find neither a free slot nor an unused area.
+  bool is_crowded(uint64_t term);
+  // Adds the areas that an area command may replace.
+  Buffer with_unused_areas(const Buffer& command, uint64_t term);
+
   // The rest is for applying entries. This comes first and may return would_block.
   Status entry_begins(const CommittedEntry& entry, uint64_t revision);
   void open_area(const AreaCommand& command);
@@ -63,12 +71,17 @@ class AppliedHistory : public MachinePart {
  private:
   void store_change_set(const ChangeOrigin& origin);
   void append(Area* area, HistoryPosition position, std::string_view set);
+  void replace_unused(const AreaCommand& command);
   void trim(Area* area);
+  void trim_by_use();
+  void drop_oldest_segment(Area* area);
   void erase(const Area& area, HistoryPosition after, HistoryPosition through);
   uint64_t area_bytes() const { return table_.limits.bytes / table_.areas.size(); }
 
+  Loop* const loop_;
   ApplyBatch* const batch_;
   HistoryTail tail_;
+  HistoryUse use_;
   bool known_;
   HistoryTable table_;
   bool changed_ = false;

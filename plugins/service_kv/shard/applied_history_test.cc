@@ -163,6 +163,96 @@ TEST_P(HistoryTest, BeyondSixteenAreasOneAreaRecordsEverything) {
   EXPECT_EQ(history(""), (Lines{"3/k=1", "19/k=2"}));
 }
 
+struct HistoryByUseTest : HistoryTest {
+  // As the leader proposes it.
+  void open(const std::string& prefix) {
+    propose(
+        machine->history().with_unused_areas(encode_area_command({prefix, limits, true}), term));
+  }
+  void fill_table() {
+    for (size_t i = 0; i < kMaxAreasByUse; ++i) open(std::to_string(i) + "/");
+  }
+  void wait_until_unused() { world.run_for(HistoryUse::kUnusedAfterNs / 1'000'000 + 1); }
+  void write_many(const std::string& key) {
+    for (int i = 0; i < 300; ++i) write(key, std::to_string(i));
+  }
+};
+
+INSTANTIATE_TEST_SUITE_P(Lookups, HistoryByUseTest, ::testing::Values(false));
+
+TEST_P(HistoryByUseTest, AnAreaUsesTheBytesThatOthersLeave) {
+  limits.bytes = 8000;
+  fill_table();
+  write("0/k", "quiet");
+  write_many("1/k");
+  EXPECT_GT(table().find("1/")->bytes(), limits.bytes * 3 / 4);
+  write_many("2/k");
+  EXPECT_GT(table().find("1/")->bytes(), limits.bytes / 3);
+  EXPECT_GT(table().find("2/")->bytes(), limits.bytes / 3);
+  EXPECT_LE(stored_bytes(), limits.bytes);
+  EXPECT_EQ(history("0/"), Lines{"0/k=quiet"});
+}
+
+TEST_P(HistoryByUseTest, AnAbandonedAreaIsTrimmedFirst) {
+  limits.bytes = 8000;
+  open("gone/");
+  now_ms += limits.retention_ms + 1;
+  open("live/");
+  write_many("live/k");
+  write_many("gone/k");
+  EXPECT_GT(table().find("live/")->bytes(), limits.bytes * 2 / 3);
+}
+
+TEST_P(HistoryByUseTest, ANewAreaReplacesTheLongestUnusedOne) {
+  fill_table();
+  write("1/k", "1");
+  world.run_for(1);
+  machine->history().note_read("0/", term);
+  EXPECT_TRUE(machine->history().is_crowded(term));
+  wait_until_unused();
+  EXPECT_FALSE(machine->history().is_crowded(term));
+  open("new/");
+  reopen(1, machine->applied());
+  write("new/k", "2");
+  EXPECT_EQ(table().areas.size(), kMaxAreasByUse);
+  EXPECT_NE(table().find("0/"), nullptr);
+  EXPECT_EQ(table().find("1/"), nullptr);
+  EXPECT_EQ(history("new/"), Lines{"new/k=2"});
+  EXPECT_EQ(pieces().size(), 1U);
+}
+
+TEST_P(HistoryByUseTest, CommandsInFlightDoNotReplaceEachOthersAreas) {
+  fill_table();
+  wait_until_unused();
+  std::vector<Buffer> in_flight;
+  for (const char* prefix : {"a/", "b/"}) {
+    const Buffer command = encode_area_command({prefix, limits, true});
+    in_flight.push_back(machine->history().with_unused_areas(command, term));
+  }
+  for (const Buffer& command : in_flight) propose(command);
+  EXPECT_TRUE(table().find("a/") && table().find("b/") && !table().find(""));
+}
+
+TEST_P(HistoryByUseTest, ANewLeaderTakesAllAreasAsUsed) {
+  fill_table();
+  wait_until_unused();
+  ++term;
+  open("new/");
+  EXPECT_EQ(table().find("new/"), nullptr);
+  EXPECT_NE(table().find(""), nullptr);
+}
+
+TEST_P(HistoryByUseTest, TheRulesStayUntilTheLastAreaHasGone) {
+  open_area("a/");
+  EXPECT_EQ(records(history_table_key()).begin()->second.at(0), 1) << "the format of level 3";
+  open("a/");
+  open_area("a/");
+  EXPECT_TRUE(table().by_use);
+  now_ms += 3 * limits.retention_ms;
+  open_area("b/");
+  EXPECT_FALSE(table().by_use);
+}
+
 TEST_P(HistoryTest, AnAreaThatIsNotRenewedLeavesNothingBehind) {
   open_area("unused/");
   open_area("used/");
@@ -275,7 +365,8 @@ struct RandomLogTest : ShardLogTest, ::testing::WithParamInterface<unsigned> {
         due = find_due();
         return;
       default:
-        return open_area(std::array{"", "a/", "b/", "c/"}[below(4)]);
+        propose(encode_area_command(
+            {std::array{"", "a/", "b/", "c/"}[below(4)], limits, GetParam() % 2 * below(3) == 1}));
     }
   }
 

@@ -10,6 +10,8 @@ namespace {
 
 constexpr uint8_t kHistoryVersion = 1;
 constexpr uint8_t kAreaCommandVersion = 1;
+constexpr uint8_t kHistoryByUseVersion = 2;
+constexpr uint8_t kAreaCommandByUseVersion = 2;
 constexpr char kHistoryTableKind = 0x40;
 constexpr char kHistoryPieceKind = 0x41;
 constexpr size_t kMaxAreaBytes = 128;  // the table is rewritten with each batch of events
@@ -21,6 +23,12 @@ std::string_view area_of(std::string_view key) {
   return separator == std::string_view::npos
              ? ""
              : key.substr(0, std::min(separator + 1, kMaxAreaBytes));
+}
+
+uint64_t Area::bytes() const {
+  uint64_t sum = 0;
+  for (const HistorySegment& segment : segments) sum += segment.bytes;
+  return sum;
 }
 
 const Area* HistoryTable::find(std::string_view prefix) const {
@@ -56,7 +64,7 @@ bool decode_history_piece_key(ByteView key, HistoryPosition* position, uint32_t*
 std::string encode_history_table(const HistoryTable& table) {
   std::string bytes;
   WireWriter writer(&bytes);
-  writer.number(kHistoryVersion);
+  writer.number(table.by_use ? kHistoryByUseVersion : kHistoryVersion);
   writer.number(table.limits.bytes);
   writer.number(table.limits.retention_ms);
   writer.number(table.epoch);
@@ -80,12 +88,13 @@ std::string encode_history_table(const HistoryTable& table) {
 Status decode_history_table(ByteView bytes, HistoryTable* out) {
   WireReader reader(bytes);
   const auto version = reader.number<uint8_t>();
-  if (version > kHistoryVersion) {
+  if (version > kHistoryByUseVersion) {
     return make_status(StatusCode::incompatible,
                        "the watch history was written by a newer version; upgrade this node");
   }
   *out = {{reader.number<uint64_t>(), reader.number<uint64_t>()}, reader.number<uint64_t>(), {}};
-  while (reader.remaining() != 0 && out->areas.size() <= kMaxAreas) {
+  out->by_use = version == kHistoryByUseVersion;
+  while (reader.remaining() != 0 && out->areas.size() <= out->max_areas()) {
     Area& area = out->areas.emplace_back();
     area.number = reader.number<uint8_t>();
     area.prefix = reader.text();
@@ -97,7 +106,7 @@ Status decode_history_table(ByteView bytes, HistoryTable* out) {
                                reader.number<uint64_t>(), reader.number<uint64_t>()});
     }
   }
-  if (version == kHistoryVersion && reader.done()) return ok_status();
+  if (version >= kHistoryVersion && reader.done()) return ok_status();
   return make_status(StatusCode::corruption, "malformed watch history table");
 }
 
@@ -105,11 +114,12 @@ Buffer encode_area_command(const AreaCommand& command) {
   std::string bytes;
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(CommandType::area));
-  writer.number(kAreaCommandVersion);
+  writer.number(command.by_use ? kAreaCommandByUseVersion : kAreaCommandVersion);
   writer.number(uint16_t{0});
   writer.number(command.limits.bytes);
   writer.number(command.limits.retention_ms);
   writer.text(command.prefix);
+  for (const HistoryPosition created : command.unused) writer.number(created);
   return Buffer::copy_of(bytes);
 }
 
@@ -118,12 +128,17 @@ Status decode_area_command(ByteView bytes, AreaCommand* out) {
   reader.number<uint8_t>();
   const auto version = reader.number<uint8_t>();
   const auto flags = reader.number<uint16_t>();
-  if (reader.ok() && (version != kAreaCommandVersion || flags != 0)) {
+  out->by_use = version == kAreaCommandByUseVersion;
+  if (reader.ok() && ((version != kAreaCommandVersion && !out->by_use) || flags != 0)) {
     return make_status(StatusCode::incompatible,
                        "the log contains a watch command from a newer version; upgrade this node");
   }
   out->limits = {reader.number<uint64_t>(), reader.number<uint64_t>()};
   out->prefix = reader.text();
+  out->unused.clear();
+  while (out->by_use && reader.remaining() != 0 && out->unused.size() < kMaxAreasByUse) {
+    out->unused.push_back(reader.number<uint64_t>());
+  }
   const bool valid = has_type(bytes, CommandType::area) && out->prefix.size() <= kMaxAreaBytes;
   return reader.done() && valid ? ok_status()
                                 : make_status(StatusCode::corruption, "malformed watch command");

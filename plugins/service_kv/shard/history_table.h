@@ -16,8 +16,11 @@
 
 namespace grey::kv {
 
+// The feature level from which areas share their slots and their bytes by use.
+inline constexpr uint32_t kAreasByUseLevel = 6;
 // Besides the area with the empty prefix, which takes the place of any further one.
 inline constexpr size_t kMaxAreas = 16;
+inline constexpr size_t kMaxAreasByUse = 64;
 // A change set is stored in pieces, because it can exceed what an engine or a snapshot chunk takes.
 inline constexpr uint64_t kHistoryPieceBytes = 64 << 10;
 
@@ -43,6 +46,7 @@ struct Area {
   HistoryPosition newest() const {
     return segments.empty() ? complete_after : segments.back().last;
   }
+  uint64_t bytes() const;
 };
 
 struct HistoryLimits {
@@ -54,9 +58,11 @@ struct HistoryTable {
   HistoryLimits limits;
   uint64_t epoch = 0;  // see revision.h
   std::vector<Area> areas;
+  bool by_use = false;  // it follows the rules of kAreasByUseLevel
 
   const Area* find(std::string_view prefix) const;
-  bool is_full() const { return areas.size() - (find("") ? 1 : 0) >= kMaxAreas; }
+  size_t max_areas() const { return by_use ? kMaxAreasByUse : kMaxAreas; }
+  bool is_full() const { return areas.size() - (find("") ? 1 : 0) >= max_areas(); }
 };
 
 std::string history_table_key();
@@ -74,6 +80,9 @@ Status decode_history_table(ByteView bytes, HistoryTable* out);
 struct AreaCommand {
   std::string_view prefix;
   HistoryLimits limits;
+  bool by_use = false;  // needs kAreasByUseLevel
+  // Only with `by_use`: the `created` positions of the areas that it may replace, in that order.
+  std::vector<HistoryPosition> unused = {};
 };
 Buffer encode_area_command(const AreaCommand& command);
 // Fails like decode_history_table(). The prefix borrows the bytes.

@@ -16,8 +16,8 @@ void KeyspaceFeeds::stop() {
 }
 
 uint64_t KeyspaceFeeds::add(KeyspaceWatch* watch) {
-  if (++shared_->counted > shared_->max_watches) {
-    --shared_->counted;
+  if (shared_->count(1) > shared_->max_watches) {
+    shared_->count(-1);
     return 0;
   }
   shared_->watches->add(1);
@@ -26,7 +26,7 @@ uint64_t KeyspaceFeeds::add(KeyspaceWatch* watch) {
 }
 
 void KeyspaceFeeds::remove(uint64_t number) {
-  --shared_->counted;
+  shared_->count(-1);
   shared_->watches->add(-1);
   watches_.erase(number);
 }

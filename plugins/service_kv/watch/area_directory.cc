@@ -9,6 +9,7 @@ namespace {
 
 constexpr uint64_t kRenewalsPerRetention = 4;
 constexpr uint64_t kForgetRenewalsNs = 100'000'000;
+constexpr uint64_t kTouchTimeoutNs = 4'000'000'000;
 
 // Empty: the area must be created first.
 std::optional<AreaChoice> choose_area(const std::string& area, std::optional<HistoryPosition> since,
@@ -92,12 +93,23 @@ void AreaDirectory::create(const AreaKey& key, Waiters waiters) {
   });
 }
 
-void AreaDirectory::keep(const AreaKey& key) {
+void AreaDirectory::keep(const AreaKey& key, bool is_polled) {
   const ShardMap& map = router_->map();
-  if (!map.has_ended(group_of_shard(key.first))) return renew(key);
+  if (!map.has_ended(group_of_shard(key.first))) {
+    if (!is_polled) touch(key);
+    return renew(key);
+  }
   for (const uint32_t heir : map.heirs_of(group_of_shard(key.first))) {
+    touch({shard_of_group(heir), key.second});
     renew({shard_of_group(heir), key.second});
   }
+}
+
+// A read of no positions, which tells the leader that the area has a watch.
+void AreaDirectory::touch(const AreaKey& key) {
+  if (router_->current_topology()->control->cluster.level < kAreasByUseLevel) return;
+  reader_->read(OperationKind::watch_changes, key.first, {key.second, {key.second}, 0, 0},
+                router_->own_loop()->now_ns() + kTouchTimeoutNs, [](const ReceivedPage&) {});
 }
 
 void AreaDirectory::renew(const AreaKey& key) {
@@ -121,9 +133,9 @@ void AreaDirectory::send_area(const AreaKey& key, uint64_t deadline_ns, Internal
   const uint64_t bytes =
       share_of_history(shared_->history_bytes, *router_->current_topology(), group);
   const HistoryLimits limits{bytes, shared_->retention_ms};
-  router_->calls()->call(
-      {OperationKind::area, group, encode_area_command({key.second, limits}), deadline_ns, true},
-      std::move(done));
+  const bool by_use = router_->current_topology()->control->cluster.level >= kAreasByUseLevel;
+  const Buffer command = encode_area_command({key.second, limits, by_use});
+  router_->calls()->call({OperationKind::area, group, command, deadline_ns, true}, std::move(done));
 }
 
 }  // namespace grey::kv

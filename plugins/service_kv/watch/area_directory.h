@@ -42,7 +42,8 @@ class AreaDirectory {
   void find(const AreaKey& key, std::optional<HistoryPosition> since, uint64_t deadline_ns,
             Done done);
   // Call it regularly for each area that is in use. A split shard stands for its descendants.
-  void keep(const AreaKey& key);
+  // `is_polled`: false if the leader may otherwise see no read of the area.
+  void keep(const AreaKey& key, bool is_polled);
   void forget_old_renewals();
 
  private:
@@ -57,6 +58,7 @@ class AreaDirectory {
   void answered(const AreaKey& key, const Waiters& waiters, const ReceivedPage& page);
   void create(const AreaKey& key, Waiters waiters);
   void renew(const AreaKey& key);
+  void touch(const AreaKey& key);
   void send_area(const AreaKey& key, uint64_t deadline_ns, InternalCalls::Done done);
 
   Router* const router_;

@@ -61,7 +61,7 @@ void Watch::close() {
   }
   lagging_.clear();
   if (WatchHub* hub = std::exchange(hub_, nullptr)) {
-    hub->shared()->counted -= counted_;
+    hub->shared()->count(-static_cast<int64_t>(counted_));
     hub->remove(*this, id_);
   }
 }

@@ -48,7 +48,7 @@ std::shared_ptr<Feed> WatchHub::feed(const AreaKey& key) {
   if (feed) return feed;
   known = feed =
       std::make_shared<Feed>(key, router_, &reader_, &exchange_, static_cast<FeedObserver*>(this));
-  areas_.keep(key);
+  areas_.keep(key, true);
   return feed;
 }
 
@@ -115,7 +115,7 @@ void WatchHub::run() noexcept {
     return;
   }
   areas_.forget_old_renewals();
-  for (const auto& [key, feed] : feeds_) areas_.keep(key);
+  for (const auto& [key, feed] : feeds_) areas_.keep(key, feed.lock()->is_polling());
   tick_->arm(now_ns + kWatchTickNs);
 }
 

@@ -142,7 +142,7 @@ Denial Watch::resume_shards(const Topology& topology) {
 // Returns the node's total. A split may take that above the limit, which refuses only new watches.
 uint64_t Watch::count_against_limit() {
   const uint64_t count = 1 + (std::max<uint64_t>(cursors_.size(), 1) - 1) / kShardsPerCountedWatch;
-  return hub_->shared()->counted += count - std::exchange(counted_, count);
+  return hub_->shared()->count(static_cast<int64_t>(count - std::exchange(counted_, count)));
 }
 
 void Watch::shard_opened(uint32_t shard, const AreaChoice& choice) {

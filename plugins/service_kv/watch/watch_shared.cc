@@ -21,6 +21,7 @@ WatchShared::WatchShared(Host* host, Consensus* groups)
       history_bytes(host->config()->size_bytes("watch_history", kDefaultHistoryBytes)),
       retention_ms(host->config()->duration_ns("watch_retention", kDefaultRetentionNs) / kNsPerMs),
       max_watches(static_cast<uint64_t>(host->config()->integer("max_watches", kDefaultWatches))),
+      limit(host->meter(), "watches", max_watches),
       watches(watch_instrument(host, MetricKind::gauge, "grey_kv_watches",
                                "Open watches of this node's clients.")),
       events(watch_instrument(host, MetricKind::counter, "grey_kv_watch_events_total",
@@ -28,5 +29,10 @@ WatchShared::WatchShared(Host* host, Consensus* groups)
       compacted(
           watch_instrument(host, MetricKind::counter, "grey_kv_watches_compacted_total",
                            "Watches that ended because their events were no longer stored.")) {}
+
+uint64_t WatchShared::count(int64_t change) {
+  limit.add(change);
+  return counted += static_cast<uint64_t>(change);
+}
 
 }  // namespace grey::kv

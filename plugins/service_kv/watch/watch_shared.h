@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "grey/consensus.h"
+#include "grey/glue/limit_gauge.h"
 #include "grey/glue/ref.h"
 #include "grey/host.h"
 #include "grey/kv_watch.h"
@@ -20,12 +21,16 @@ inline constexpr auto kCompacted = static_cast<KvCode>(kKvCompacted);
 struct WatchShared {
   WatchShared(Host* host, Consensus* groups);
 
+  // Changes the count against max_watches, and returns it. Any thread.
+  uint64_t count(int64_t change);
+
   Consensus* const consensus;
   std::vector<FeedExchange*> exchanges;  // by loop; constant once the service has started
   const uint64_t history_bytes;          // of all shards
   const uint64_t retention_ms;
   const uint64_t max_watches;
-  std::atomic<uint64_t> counted{0};  // against max_watches
+  std::atomic<uint64_t> counted{0};  // see count()
+  const LimitGauge limit;
   const Ref<Instrument> watches;
   const Ref<Instrument> events;
   const Ref<Instrument> compacted;
