@@ -7,6 +7,7 @@
 
 #include "access/rule_documents.h"
 #include "access/secrets.h"
+#include "cluster/document_values.h"
 
 namespace grey::kv {
 namespace {
@@ -63,6 +64,7 @@ struct AccessAdmin::Change {
   const char* if_unconfirmed = kChangeIsRepeatable;
   // Of the latest attempt.
   AccessRules result;
+  std::vector<std::string> dropped;  // expired tokens whose space it has taken
   bool ends_plaintext = false;
 };
 
@@ -203,6 +205,8 @@ EditResult AccessAdmin::edit(Change* change, const Presented& client, ControlSta
                       change->enables, now_ms());
     if (change->result == before) return false;
     drop_ended_overlaps(&change->result, now_ms());
+    change->dropped =
+        drop_expired_tokens(&change->result, kMaxAccessRulesBytes, change->token, now_ms());
     ++change->result.generation;
     std::string record = encode_access_rules(change->result);
     if (record.size() > kMaxAccessRulesBytes) {
@@ -254,6 +258,9 @@ Async<Document> AccessAdmin::distribute(const Change& change, bool has_edited,
   if (!change.secret.empty()) out["secret"] = change.secret;
   out["changed"] = has_edited;
   std::vector<std::string> warnings = warnings_of(change);
+  if (!change.dropped.empty()) {
+    warnings.push_back("expired tokens were removed to make space: " + first_names(change.dropped));
+  }
   for (const Member* member : topology->members) {
     if (refreshed.contains(member->number)) continue;
     warnings.push_back(member->node_id +

@@ -62,6 +62,18 @@ TEST_F(PolicyTest, ATokenHasItsRolesUntilItExpires) {
   EXPECT_FALSE(sign_in(token("app"), 2000).may(KvPermission::connect));
 }
 
+TEST_F(PolicyTest, ExpiredTokensGoOldestFirstAndOnlyForSpace) {
+  using Names = std::vector<std::string>;
+  edit("tokens/create", R"({"name":"a-later","roles":["app"],"ttl":"2s"})", "later");
+  edit("tokens/create", R"({"name":"spared","roles":["app"],"ttl":"1ms"})", "spared");
+  edit("tokens/create", R"({"name":"valid","roles":["app"],"ttl":"1h"})", "valid");
+  const size_t bytes = encode_access_rules(rules).size();
+  EXPECT_EQ(drop_expired_tokens(&rules, bytes, "spared", 9000), Names{});
+  EXPECT_EQ(drop_expired_tokens(&rules, bytes - 1, "spared", 9000), Names{"app"});
+  EXPECT_EQ(drop_expired_tokens(&rules, 0, "spared", 9000), Names{"a-later"});
+  EXPECT_EQ(rules.tokens.size(), 3U);
+}
+
 TEST_F(PolicyTest, BadCredentialsDoNotFallBackToOtherRights) {
   edit("grants/add", R"({"identity":"anonymous","roles":["app"]})");
   EXPECT_TRUE(sign_in({}).may(KvPermission::read_key, "a/1"));

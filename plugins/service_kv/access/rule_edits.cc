@@ -269,6 +269,26 @@ void drop_ended_overlaps(AccessRules* rules, uint64_t now_ms) {
   }
 }
 
+std::vector<std::string> drop_expired_tokens(AccessRules* rules, size_t max_bytes,
+                                             std::string_view spared, uint64_t now_ms) {
+  size_t bytes = encode_access_rules(*rules).size();
+  if (bytes <= max_bytes) return {};
+  std::vector<std::pair<uint64_t, std::string>> expired;
+  for (const auto& [name, token] : rules->tokens) {
+    if (token.expired(now_ms) && name != spared) expired.emplace_back(token.expires_ms, name);
+  }
+  std::ranges::sort(expired);
+  const size_t empty_bytes = encode_access_rules({}).size();
+  std::vector<std::string> names;
+  for (auto next = expired.begin(); next != expired.end() && bytes > max_bytes; ++next) {
+    AccessRules alone;
+    alone.tokens.insert(rules->tokens.extract(next->second));
+    bytes -= encode_access_rules(alone).size() - empty_bytes;
+    names.push_back(std::move(next->second));
+  }
+  return names;
+}
+
 void check_rule_change(const Policy& before, const Policy& after, const Presented& client,
                        bool enables, uint64_t now_ms) {
   // The node that admitted the request may have had older rules.

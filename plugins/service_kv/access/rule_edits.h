@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "access/policy.h"
 #include "admin/access_arguments.h"
@@ -38,6 +39,11 @@ RuleEdit rule_edit(const action::DisableAccess& arguments);
 
 // Forgets the replaced secrets whose overlap has ended.
 void drop_ended_overlaps(AccessRules* rules, uint64_t now_ms);
+
+// Removes the tokens that expired first until the rules fit in `max_bytes`, or none is left but
+// `spared`. Returns their names.
+std::vector<std::string> drop_expired_tokens(AccessRules* rules, size_t max_bytes,
+                                             std::string_view spared, uint64_t now_ms);
 
 // Throws EditError unless `client` may make the change by the rules that it replaces, and an
 // administrator is left afterwards. `enables`: the client itself must be that administrator.
