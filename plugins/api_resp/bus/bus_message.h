@@ -23,6 +23,7 @@ enum class BusType : uint8_t {
   script_fetch = 7,
   script_flush = 8,
   scan_place = 9,
+  script_fetch_with_origin = 10,
 };
 
 enum class BusKind : uint8_t { one_way = 0, request = 1, reply = 2 };

@@ -1,4 +1,5 @@
-// The scripts that EVALSHA can name, and their exchange between nodes.
+// The scripts that EVALSHA can name, and their exchange between nodes. Those of SCRIPT LOAD are
+// kept apart from those of EVAL, which therefore cannot evict them.
 #ifndef GREY_PLUGINS_API_RESP_SCRIPT_CACHE_H_
 #define GREY_PLUGINS_API_RESP_SCRIPT_CACHE_H_
 
@@ -11,13 +12,14 @@
 
 #include "context.h"
 #include "grey/common/striped_mutex.h"
+#include "grey/glue/limit_gauge.h"
 #include "grey/glue/memory_share.h"
 #include "scripting/script.h"
 #include "scripting/script_lru.h"
 
 namespace grey::resp {
 
-// Of the sources on one node.
+// Of the sources of each origin on one node.
 inline uint64_t script_cache_limit(ConfigView* config) {
   return memory_share(config, {32, 4 << 20, 64 << 20});
 }
@@ -35,8 +37,9 @@ class ScriptCache {
   explicit ScriptCache(Context* context);
 
   Entry find(const std::string& sha1) const;
+  // For EVAL.
   void add(Entry script);
-  // Adds the script on all nodes.
+  // For SCRIPT LOAD: adds the script on all nodes.
   void share(Loop* loop, const Entry& script, std::function<void()> done);
   // Asks the other nodes for those that are missing here, and adds them.
   void fetch(Loop* loop, std::vector<std::string> sha1s, std::function<void()> done);
@@ -46,14 +49,26 @@ class ScriptCache {
   uint64_t bytes() const;
 
  private:
+  enum class Origin : char { eval = 0, load = 1 };
+  struct Fetch {
+    std::vector<std::string> wanted;  // sorted
+    bool with_origin = false;
+    uint64_t flushes = 0;  // when it began
+  };
+
+  void load(Entry script);
+  void add_locked(Entry script, Origin origin);
+  void export_usage() const;
   void clear();
-  std::string answer_fetch(std::string_view request);
-  void add_fetched(std::string_view reply, const std::vector<std::string>& wanted,
-                   uint64_t flushes);
+  std::string answer_fetch(std::string_view request, bool with_origin) const;
+  void add_fetched(std::string_view reply, const Fetch& fetch);
 
   Context* const context_;
+  const LimitGauge count_limit_;
+  const LimitGauge byte_limit_;
   mutable StripedMutex mutex_;  // guards the rest
-  ScriptLru scripts_;
+  ScriptLru loaded_;
+  ScriptLru evaluated_;  // none that is loaded
   uint64_t flushes_ = 0;
 };
 

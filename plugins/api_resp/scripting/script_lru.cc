@@ -16,18 +16,24 @@ void ScriptLru::add(Entry script) {
   if (find(script->sha1)) return;
   bytes_ += script->source.size();
   while (!order_.empty() && (order_.size() == kMaxCount || bytes_ > max_bytes_)) evict_one();
-  const Slot& slot = order_.emplace_back(std::move(script));
-  by_sha1_.emplace(slot.script->sha1, &slot);
+  const auto slot = order_.emplace(order_.end(), std::move(script));
+  by_sha1_.emplace(slot->script->sha1, slot);
+}
+
+void ScriptLru::erase(std::string_view sha1) {
+  const auto found = by_sha1_.find(sha1);
+  if (found == by_sha1_.end()) return;
+  const auto slot = found->second;
+  bytes_ -= slot->script->source.size();
+  by_sha1_.erase(found);
+  order_.erase(slot);
 }
 
 void ScriptLru::evict_one() {
   while (order_.front().is_used.exchange(false)) {
     order_.splice(order_.end(), order_, order_.begin());
   }
-  const Script& script = *order_.front().script;
-  bytes_ -= script.source.size();
-  by_sha1_.erase(script.sha1);
-  order_.pop_front();
+  erase(order_.front().script->sha1);
 }
 
 void ScriptLru::clear() {

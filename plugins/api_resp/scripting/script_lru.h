@@ -26,6 +26,7 @@ class ScriptLru {
   // Both count as a use of a known script. The const methods may run concurrently.
   Entry find(std::string_view sha1) const;
   void add(Entry script);
+  void erase(std::string_view sha1);
   void clear();
 
   size_t count() const { return order_.size(); }
@@ -43,7 +44,7 @@ class ScriptLru {
 
   const uint64_t max_bytes_;
   std::list<Slot> order_;  // the next candidate for eviction first
-  std::unordered_map<std::string_view, const Slot*> by_sha1_;
+  std::unordered_map<std::string_view, std::list<Slot>::iterator> by_sha1_;
   uint64_t bytes_ = 0;
 };
 

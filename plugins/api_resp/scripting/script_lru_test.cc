@@ -34,6 +34,17 @@ TEST(ScriptLru, AUseGivesOneSecondChanceAndNeverDisplacesTheNewScript) {
   EXPECT_TRUE(scripts.find(sha1_of("d")));
 }
 
+TEST(ScriptLru, ErasingFreesTheSpace) {
+  ScriptLru scripts(2);
+  for (const char* source : {"a", "b"}) scripts.add(std::make_shared<Script>(source));
+  scripts.erase(sha1_of("b"));
+  scripts.erase(sha1_of("unknown"));
+  scripts.add(std::make_shared<Script>("c"));
+  EXPECT_TRUE(scripts.find(sha1_of("a")));
+  EXPECT_FALSE(scripts.find(sha1_of("b")));
+  EXPECT_EQ(scripts.bytes(), 2U);
+}
+
 TEST(ScriptLru, EvictsAtTheByteLimit) {
   ScriptLru scripts(kCacheBytes);
   const auto add = [&](std::string source, size_t bytes) {
