@@ -10,6 +10,7 @@ std::vector<CheckResult> run_checks(const Documents& documents, BackupAgeLimit m
         check_hot_shards, check_shards, check_quotas, check_keyspaces}) {
     results.push_back(check(documents));
   }
+  if (const auto limits = check_limits(documents)) results.push_back(*limits);
   results.push_back(check_backup(documents, max_backup_age));
   if (const auto encryption = check_encryption(documents)) results.push_back(*encryption);
   results.push_back(check_jobs(documents));

@@ -36,6 +36,9 @@ CheckResult check_shards(const Documents& documents);
 // quota_check.cc
 CheckResult check_quotas(const Documents& documents);
 
+// limit_check.cc. Null if no member runs a release that reports its limits.
+std::optional<CheckResult> check_limits(const Documents& documents);
+
 // keyspace_check.cc
 CheckResult check_keyspaces(const Documents& documents);
 

@@ -90,6 +90,12 @@ void add_node_health(const Topology& topology, const SurveyedNode& node, json::o
   for (const auto& [file, expires_ms] : health.certificates) {
     certificates.push_back(json::object{{"file", file}, {"expires_ms", expires_ms}});
   }
+  json::array limits;
+  for (const auto& [name, limit] : health.limits) {
+    limits.push_back(
+        json::object{{"name", name}, {"used", limit.used}, {"capacity", limit.capacity}});
+  }
+  if (!limits.empty()) (*out)["limits"] = std::move(limits);
   (*out)["plugins"] = plugin_list(health.plugins_json);
   if (health.config.empty()) return;
   json::object& config = (*out)["config"].emplace_object();
@@ -126,7 +132,7 @@ json::object node_diagnostics(const SurveyedCluster& cluster, const Member& memb
   out["raft_addr"] = member.raft_address;
   out["api_addr"] = report.api_address.empty() ? member.api_address : report.api_address;
   for (const char* key : {"started_ms", "restart_pending", "clock_offset_ms", "clock_error_ms",
-                          "links", "dns", "files", "certificates", "plugins", "config"}) {
+                          "links", "dns", "files", "certificates", "limits", "plugins", "config"}) {
     out[key] = nullptr;
   }
   json::object disk{{"used_bytes", report.disk_used}, {"free_bytes", known(report.disk_free)}};

@@ -33,11 +33,17 @@ HealthSource::HealthSource(RouterShared* shared, Membership* membership,
       membership_(membership),
       last_backup_(last_backup),
       inspection_(query_interface<HostInspection>(host_)),
+      limits_(host_->meter()),
       syncs_(scope_.now_ns()),
       lookups_(host_, [this] { progressed_.notify(); }) {
   scope_.every(SyncWindow::kMarkIntervalNs, [this] {
+    update_limits();
     syncs_.mark(scope_.now_ns(), sample_metrics(host_->metrics_hub()).syncs);
   });
+}
+
+void HealthSource::update_limits() const {
+  if (topology_) limits_.update(*topology_->control, host_->clock()->wall_ms());
 }
 
 // A hung disk can occupy all workers, so at most one count is queued.
@@ -65,6 +71,7 @@ Async<NodeFacts> HealthSource::collect() {
   co_await scope_.wait_until(&progressed_, is_complete, scope_.now_ns() + kHealthLimitNs);
   if (scope_.stopping()) co_return NodeFacts();
 
+  update_limits();
   MetricSample sample = sample_metrics(host_->metrics_hub());
   NodeFacts facts;
   HealthFacts& health = facts.health;

@@ -1,10 +1,11 @@
-// Collects this node's view of its disk, links, DNS, certificates and configuration.
+// Collects this node's view of its disk, links, DNS, certificates, limits and configuration.
 #ifndef GREY_SERVICE_KV_DIAGNOSTICS_HEALTH_SOURCE_H_
 #define GREY_SERVICE_KV_DIAGNOSTICS_HEALTH_SOURCE_H_
 
 #include <memory>
 
 #include "backup/last_backup.h"
+#include "diagnostics/control_limits.h"
 #include "diagnostics/host_lookups.h"
 #include "diagnostics/sync_window.h"
 #include "grey/inspection.h"
@@ -27,6 +28,7 @@ class HealthSource final : public JobComponent {
 
  private:
   Async<> count_files();
+  void update_limits() const;
   void add_members(HealthFacts* health) const;
 
   RouterShared* const shared_;
@@ -35,6 +37,7 @@ class HealthSource final : public JobComponent {
   const LastBackup* const last_backup_;
   const Ref<HostInspection> inspection_;  // null if the host lacks it
   std::shared_ptr<const Topology> topology_;
+  const ControlLimits limits_;
   SyncWindow syncs_;
   HostLookups lookups_;
   Signal progressed_;  // a lookup or the count has ended

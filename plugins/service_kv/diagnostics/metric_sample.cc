@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include "grey/glue/limit_gauge.h"
+
 namespace grey::kv {
 namespace {
 
@@ -80,6 +82,10 @@ class SampleVisitor final : public MetricVisitor {
       out_->health.connections_refused = count;
     } else if (family_ == "grey_tls_expiry_timestamp_seconds") {
       out_->health.certificates.emplace(first_label(labels), count * 1000);
+    } else if (family_ == LimitGauge::kUsedMetric) {
+      out_->health.limits[std::string(first_label(labels))].used = count;
+    } else if (family_ == LimitGauge::kCapacityMetric) {
+      out_->health.limits[std::string(first_label(labels))].capacity = count;
     }
     for (const auto& [name, flag] : kFlagMetrics) {
       if (count != 0 && family_ == name) out_->health.*flag = true;

@@ -16,7 +16,7 @@ struct MetricSample {
   LatencyTotals requests;  // for data, through HTTP, Redis and keyspaces
   uint64_t errors = 0;     // among those
   LatencyTotals syncs;     // of all log lanes
-  HealthFacts health;      // its flags, certificates and refused connections
+  HealthFacts health;      // its flags, certificates, limits and refused connections
 };
 
 MetricSample sample_metrics(MetricsHub* hub);

@@ -130,6 +130,12 @@ void write_health(const HealthFacts& health, WireWriter<>* writer) {
     writer->text(to_utf8(setting.second));
   });
   writer->text(to_utf8(health.plugins_json));
+  if (health.limits.empty()) return;
+  write_fact_list(health.limits, writer, [writer](const auto& limit) {
+    writer->text(to_utf8(limit.first));
+    writer->number(limit.second.used);
+    writer->number(limit.second.capacity);
+  });
 }
 
 void read_link(WireReader* reader, LinkFacts* out) {
@@ -170,6 +176,11 @@ void read_health(WireReader* reader, HealthFacts* out) {
     value = read_fact_text(reader);
   });
   out->plugins_json = read_fact_text(reader);
+  if (reader->remaining() == 0) return;
+  read_fact_list(reader, [=] {
+    LimitFacts& limit = out->limits[read_fact_text(reader)];
+    limit = {reader->number<uint64_t>(), reader->number<uint64_t>()};
+  });
 }
 
 }  // namespace

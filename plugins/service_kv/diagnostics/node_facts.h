@@ -66,6 +66,13 @@ struct SyncFacts {
   bool operator==(const SyncFacts&) const = default;
 };
 
+struct LimitFacts {
+  uint64_t used = 0;
+  uint64_t capacity = 0;
+
+  bool operator==(const LimitFacts&) const = default;
+};
+
 struct HealthFacts {
   bool restart_pending = false;
   bool disk_nearly_full = false;
@@ -82,6 +89,7 @@ struct HealthFacts {
   std::map<std::string, uint64_t> certificates;  // expiry in Unix ms, by configuration key
   std::map<std::string, std::string> config;     // empty: unknown
   std::string plugins_json;                      // not validated
+  std::map<std::string, LimitFacts> limits;      // by name; an older release sends none
 
   bool operator==(const HealthFacts&) const = default;
 };

@@ -35,6 +35,7 @@ NodeFacts example(FactsKind kind) {
   health.certificates = {{"cert_file", 7}};
   health.config = {{"node.id", "a"}};
   health.plugins_json = "{}";
+  health.limits = {{"quotas", {8, 64}}};
   return facts;
 }
 
@@ -51,6 +52,7 @@ TEST(NodeFactsTest, RoundTripAndRejectTruncation) {
     EXPECT_EQ(decoded, example(kind));
     NodeFacts older = example(kind);
     older.traffic.busiest.reset();
+    older.health.limits.clear();
     const std::string older_bytes = encode_facts(kind, older);
     decoded = {};
     ASSERT_TRUE(decode_facts(kind, view_of(older_bytes), &decoded));
