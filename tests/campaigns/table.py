@@ -59,7 +59,8 @@ def build(name: str, minutes: float, command: str, needs: Sequence[str] = ()) ->
 
 
 BUILDS = [
-    build("product", 11, "packaging/build.sh --preset release installable greyd_next grey_bench grey_judge"),
+    build("product", 11, "packaging/build.sh --preset release installable greyd_next grey_bench grey_judge "
+                         "stepped_clock"),
     build("tests", 20, "packaging/build.sh --preset release all", ["build-product"]),
     *(build(version, 10, f"tests/campaigns/build_released.sh {commit}") for version, (commit, _) in RELEASES.items()),
     build("asan", 15, "packaging/build.sh --preset asan product"),
@@ -90,6 +91,7 @@ CLUSTERS = [
                with_release(version, [*python("encryption/downgrade_test.py"),
                                       *python("aged/aged_test.py", *(f"ReleaseUpgrade.test_{e}" for e in ENGINES))]),
                ["build-product", f"build-{version}"]) for version in RELEASES),
+    Campaign("ageing", 8, python("ageing/ageing_test.py", "Churn", "Quiet")),
     Campaign("administration", 20, with_release("0.4.0", python("compat/mixed_versions_test.py")),
              ["build-product", "build-0.4.0"]),
     Campaign("applications", 15, python("applications/run.py")),

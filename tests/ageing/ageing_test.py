@@ -1,0 +1,88 @@
+#!/usr/bin/env python3
+"""A cluster runs for a year without care: see README.md."""
+import base64
+import os
+import re
+import time
+
+from stepped_cluster import MIB, PATIENCE_S, Settings, SteppedCluster, harness, series_of, usage_of, written_bytes
+import churn
+
+DAY_S = 86_400
+# By how much a peak in the last third of the year may exceed that of the middle third: a factor, and an amount.
+ALLOWANCES = {"heap MiB": (1.1, 2), "descriptors": (1, 6), "files": (1, 6), "disk MiB": (1.1, 4), "series": (1.03, 0)}
+SAMPLE_FACTOR = 2  # its caches are still filling, and a third is a single round
+# Small enough to be full after the first third.
+SMALL_BUFFERS = {"raft": {"segment_size": "1MiB", "log_budget": "16MiB", "entry_cache": "64KiB"},
+                 "rocksdb": {"write_buffer": "1MiB", "block_cache": "1MiB"}, "kv": {"hot_records": "1MiB"}}
+
+
+class Churn(harness.ClusterTest):
+    max_retried_requests = 200  # each step of the clock starts elections
+
+    def leftovers(self):
+        """Keys that should have expired, and the series of removed objects."""
+        cluster = self.cluster
+        shards = {str(each["shard"]) for each in cluster.administer("GET", "/v1/cluster/replication")["shards"]}
+        live = {"group": {"control", *shards}, "peer": {"1", "2", "3"}}
+        found = [item["key"] for item in cluster.administer("GET", "/v1/kv?limit=10000&keys_only=true")["items"]
+                 if churn.MARKER in item["key"]]
+        found += [item["key"] for item in cluster.gateway().items(keys_only=True)]
+        for series in (series for node in cluster.nodes for series in series_of(node)):
+            labels = re.findall(r'\b(group|peer)="(\w+)"', series)
+            if churn.MARKER in series or any(value not in live[name] for name, value in labels):
+                found.append(series)
+        return found
+
+    def test_resources_level_off_while_objects_come_and_go(self):
+        rounds, jobs = (3, 3) if Settings.sample else (24, 10)
+        cluster = self.cluster = self.own(SteppedCluster(3, 2, "128MiB", options=SMALL_BUFFERS)).serve()
+        load = churn.Churn(cluster, jobs)
+        load.prepare()
+        live = cluster.contents()
+        samples = []
+        for _ in range(rounds):
+            load.run_round()
+            cluster.advance(366 * DAY_S // rounds)
+            cluster.wait_healthy(PATIENCE_S)
+            harness.wait_until(lambda: not self.leftovers(), PATIENCE_S, self.leftovers, 0.3)
+            usages = [usage_of(node) for node in cluster.nodes]
+            samples.append({name: max(usage[name] for usage in usages) for name in ALLOWANCES})
+            harness.report(f"day {cluster.ahead_s // DAY_S}: " +
+                           ", ".join(f"{value:.0f} {name}" for name, value in samples[-1].items()))
+        self.assertEqual(cluster.contents(), live)
+        third = rounds // 3
+        for name, (factor, amount) in ALLOWANCES.items():
+            middle, last = (max(each[name] for each in part) for part in (samples[third:-third], samples[-third:]))
+            with self.subTest(name):
+                self.assertLessEqual(last, middle * (SAMPLE_FACTOR if Settings.sample else factor) + amount)
+
+
+class Quiet(harness.ClusterTest):
+    def put_every_ten_seconds(self, client, minutes):
+        for number in range(6 * minutes):
+            client.put_retrying(f"alive/{number % 4}", str(number))
+            self.cluster.advance(10)
+            client.request("GET", "/healthz")  # wakes the node's timers
+            time.sleep(0.1)  # for the work that they start
+
+    def test_a_nearly_idle_node_writes_less_than_1_gb_a_day(self):
+        cluster = self.cluster = self.own(SteppedCluster(1, 32)).serve()
+        node = cluster.nodes[0]
+        for batch in range(200):
+            cluster.administer("POST", "/v1/batch?timeout=30s", {"ops": [
+                {"put": {"key": f"data/{batch}/{i}", "value": base64.b64encode(os.urandom(2250)).decode()}}
+                for i in range(250)]})
+        minutes = 120
+        with node.client(PATIENCE_S) as client:
+            self.put_every_ten_seconds(client, 30)  # the engine settles the loaded data
+            before = written_bytes(node)
+            self.put_every_ten_seconds(client, minutes)
+        written = written_bytes(node) - before
+        daily_gb = written * DAY_S / (60 * minutes) / 1e9
+        harness.report(f"{written / MIB:.0f} MiB in {minutes} minutes beside 150 MB of data: {daily_gb:.2f} GB a day")
+        self.assertLess(daily_gb, 1)
+
+
+if __name__ == "__main__":
+    harness.main()
