@@ -44,7 +44,7 @@ if(GREY_BUILD_TESTS)
             driver/quiesce_test.cc driver/restoration_test.cc driver/restored_copy_test.cc
             driver/lost_engine_test.cc driver/snapshot_limits_test.cc driver/snapshot_bounds_test.cc driver/snapshot_test.cc driver/catch_up_test.cc
             driver/overfill_guard_test.cc driver/replica_rebuild_test.cc driver/status_test.cc driver/wire_test.cc
-            driver/slow_disk_detector_test.cc
+            driver/slow_disk_detector_test.cc driver/write_quorum_test.cc
     LIBRARIES consensus_raft_testing)
   add_test(NAME consensus_raft_shared_lane_test COMMAND consensus_raft_driver_test)
   set_tests_properties(consensus_raft_shared_lane_test PROPERTIES LABELS "unit;gtest"

@@ -26,8 +26,8 @@ RAFT_MUTANTS = {
     "reads_what_is_applied": ("driver/group_replica.cc", "read.index, applier_->applied()", "BUG ? LogIndex(0) : OLD"),
     # In a joint configuration, the incoming voters alone decide what is committed.
     "commits_by_one_half": (
-        "core/leader.cc", "quorum_value(configuration(), write_quorum_, stored, &scratch_)",
-        "BUG ? quorum_value(Configuration{.voters = configuration().voters}, write_quorum_, stored, &scratch_) : OLD"),
+        "core/leader.cc", "quorum_value(configuration(), quorum, stored, &scratch_)",
+        "BUG ? quorum_value(Configuration{.voters = configuration().voters}, quorum, stored, &scratch_) : OLD"),
     "ignores_slow_disks": ("driver/slow_disk_detector.cc", "if (threshold_ns_ != 0)", "if (!BUG) OLD"),
     # A reused segment keeps plaintext beyond its end.
     "keeps_outdated_bytes": ("log/encryption/segment_files.cc", "is_outdated ?", "!BUG && OLD"),

@@ -87,6 +87,15 @@ void RaftState::on_message(ReplicaId from, const Heartbeat& heartbeat) {
   const Standing had = witness_.of(from);
   if (Standing{term_, heartbeat.stable} < had) send(from, RecallResponse{had});
   if (is_here) commit_to(commit);
+  // An idle leader that has missed the loss sends no append, to which this replica could object.
+  if (damaged_until_ && !installing_) {
+    if (is_here) {
+      follower->verified = std::max(follower->verified, commit);
+    } else {
+      send_durable(from,
+                   AppendResponse{true, commit, log_.last_possible_match(heartbeat.commit), true});
+    }
+  }
   if (heartbeat.round != 0 && log_progress_) {
     // Round 0 says only that this replica is there: one that lacks what it had, or may, must not
     // confirm a leadership, since it may have forgotten its promises to another.

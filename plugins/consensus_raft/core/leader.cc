@@ -215,20 +215,51 @@ void RaftState::on_message(ReplicaId from, const HeartbeatResponse& response) {
 
 // --- Commit
 
-void RaftState::advance_commit(Leader& leader) {
+// The highest index that `quorum` voters store; 0 for the majority.
+LogIndex RaftState::stored_by(Leader& leader, uint32_t quorum, ProgressIndex match_of) {
   const auto stored = [&](ReplicaId id) {
     if (id == self_) return log_.stable().value();
     const Progress* peer = peer_of(leader, id);
-    return peer ? peer->counted_match().value() : 0;
+    return peer ? (peer->*match_of)().value() : 0;
   };
-  const LogIndex index(quorum_value(configuration(), write_quorum_, stored, &scratch_));
-  if (index <= commit_) return;
+  return LogIndex(quorum_value(configuration(), quorum, stored, &scratch_));
+}
+
+// The highest index that has as many durable copies as the write quorum requires. A damaged voter
+// counts here: it recovers only by a commit, which could otherwise never happen without it.
+LogIndex RaftState::replicated_enough(Leader& leader) {
+  const LogIndex index =
+      std::max(stored_by(leader, write_quorum_, &Progress::match), leader.applied_elsewhere);
+  if (leader.writable || configurations_.latest_index() <= commit_) return index;
+  // A change that replaces a missing voter must not wait for it, so any member may hold a copy.
+  const uint32_t copies = std::max(required(configuration().voters.size(), write_quorum_),
+                                   required(configuration().outgoing.size(), write_quorum_));
+  scratch_.clear();
+  if (configuration().contains(self_)) scratch_.push_back(log_.stable().value());
+  for (const Progress& peer : leader.peers) scratch_.push_back(peer.match().value());
+  return std::max(index, LogIndex(reached_by(&scratch_, copies)));
+}
+
+void RaftState::applied_elsewhere(LogPosition position) {
+  auto* leader = std::get_if<Leader>(&role_);
+  if (!leader || !log_.matches(position)) return;
+  leader->applied_elsewhere = std::max(leader->applied_elsewhere, position.index);
+  dirty_ = true;
+}
+
+// Safety rests on the majority of intact voters alone. The write quorum only delays the commit.
+void RaftState::advance_commit(Leader& leader) {
+  const LogIndex agreed = stored_by(leader, 0, &Progress::counted_match);
+  if (agreed <= commit_) return;
   // An older term's entry may stand on a majority and still be overwritten: it commits only along
   // with one of this term.
-  if (log_.term_at(index) != term_ && !options_.testing_commit_any_term) {
+  if (log_.term_at(agreed) != term_ && !options_.testing_commit_any_term) {
     GREY_MARK("commit: an older term's entry waits for one of this term");
     return;
   }
+  leader.established = agreed >= leader.term_start;
+  const LogIndex index = std::min(agreed, replicated_enough(leader));
+  if (index <= commit_) return;
   for (LogIndex at = std::max(commit_ + 1, log_.memory_first()); at <= index; at = at + 1) {
     leader.uncommitted_bytes -= std::min(leader.uncommitted_bytes, size_of(log_.entry(at)));
   }

@@ -7,9 +7,10 @@ namespace grey::raft {
 Status RaftState::propose_configuration(uint64_t id, const ConfigurationTarget& target) {
   const auto* leader = std::get_if<Leader>(&role_);
   if (!leader || failed_) return make_status(StatusCode::not_leader, "replica is not the leader");
-  // Without an own entry committed, an earlier leader's change may still be open somewhere, and two
-  // changes at once need not have a voter in common.
-  if (!ready_to_serve()) {
+  // Without an own entry on a majority, an earlier leader's change may still be open somewhere, and
+  // two changes at once need not have a voter in common. Waiting for the write quorum instead would
+  // prevent the change that removes a lost voter.
+  if (!leader->established) {
     GREY_MARK("membership: refused before an entry of the own term");
     return make_status(StatusCode::busy, "the leader has not committed in its term yet");
   }

@@ -46,7 +46,7 @@ struct AppendResponse {
   LogIndex index{};
   // Rejected: the last position of the follower's log that may be equal (see log_view.h).
   LogPosition hint{};
-  // The follower's log was damaged and has not recovered: stored, but not to be counted.
+  // The follower's log was damaged and has not recovered: stored, but not part of a majority.
   bool damaged = false;
 };
 

@@ -174,6 +174,18 @@ TEST(NetworkTest, RaisedQuorumsAndNarrowWindowsUnderFaults) {
   }
 }
 
+TEST(NetworkTest, MembershipChangesWithRaisedQuorumsUnderFaults) {
+  for (uint64_t seed = 1; seed <= 40; ++seed) {
+    NetworkOptions options{
+        .seed = seed, .voters = 3, .spares = 3, .faults = all_faults(), .raft = {}};
+    options.faults.membership = 10;
+    options.raft.write_quorum = 3 + seed % 3;
+    Network network(options);
+    run_seed(options, &network);
+    if (HasFatalFailure()) return;
+  }
+}
+
 // Figure 8 of the paper, played on a network. The verdict of the judge.
 std::string play_figure_8(uint64_t seed, bool commit_any_term) {
   NetworkOptions options{.seed = seed, .voters = 5, .spares = 0, .faults = {}, .raft = {}};

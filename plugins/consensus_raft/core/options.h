@@ -32,6 +32,7 @@ struct RaftOptions {
 
   // Voters that must have an entry on stable storage, or confirm a read round. Below the majority
   // they mean the majority, above the number of voters all voters; in both halves while joint.
+  // Beyond the majority, see RaftState::replicated_enough() for who may hold a copy.
   uint32_t write_quorum = 0;
   uint32_t read_quorum = 0;
 

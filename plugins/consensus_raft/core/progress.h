@@ -30,7 +30,7 @@ class Progress {
   ProgressState state() const { return state_; }
   // Known to be equal and durable up to here. Never falls, except through lost_its_log().
   LogIndex match() const { return match_; }
-  // What counts towards a commit: `match`, or 0 while the peer's log is damaged.
+  // What counts towards a majority: `match`, or 0 while the peer's log is damaged.
   LogIndex counted_match() const { return damaged_ ? LogIndex(0) : match_; }
   // The first entry not sent yet; always after `match`.
   LogIndex next() const { return next_; }

@@ -70,6 +70,9 @@ void Raft::set_recent_entry_bytes(uint64_t bytes) {
 void Raft::set_quorums(uint32_t write, uint32_t read) {
   state_->set_quorums(write, read);
 }
+void Raft::applied_elsewhere(LogPosition position) {
+  state_->applied_elsewhere(position);
+}
 void Raft::abandon() {
   state_->abandon();
 }

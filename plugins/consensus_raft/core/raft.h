@@ -92,8 +92,8 @@ class Raft {
 
   // Walks towards `target`, through a joint configuration where more than one voter differs;
   // leaving it is automatic, also for the next leader. `id` completes with the first entry.
-  // `not_leader`; `busy` while another change is under way or no entry of this term is committed
-  // yet; `invalid_argument` where first_step() says no.
+  // `not_leader`; `busy` while another change is under way or no entry of this term is on a
+  // majority yet; `invalid_argument` where first_step() says no.
   Status propose_configuration(uint64_t id, const ConfigurationTarget& target);
 
   // Appends `forced`, whose only voter is this replica, without a quorum and in `term` or a later
@@ -110,6 +110,9 @@ class Raft {
   // RaftOptions::write_quorum and read_quorum from now on, for what is under way, too. What is
   // committed stays so.
   void set_quorums(uint32_t write, uint32_t read);
+
+  // Leader: a peer has applied this entry, which therefore needs no write quorum in this term.
+  void applied_elsewhere(LogPosition position);
 
   // Completes all outstanding proposals as `unknown` and all reads as not ok. For an orderly stop.
   void abandon();

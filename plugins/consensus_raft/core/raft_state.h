@@ -47,6 +47,7 @@ class RaftState {
   // --- leader.cc
   Status propose(std::span<Proposal> proposals);
   void set_quorums(uint32_t write, uint32_t read);
+  void applied_elsewhere(LogPosition position);
   // --- membership.cc
   Status propose_configuration(uint64_t id, const ConfigurationTarget& target);
   Status transfer_leadership(ReplicaId target);
@@ -159,6 +160,9 @@ class RaftState {
   Heartbeat heartbeat_for(Leader& leader, Progress& peer);
   uint64_t heard_from_ns(const Leader& leader, uint32_t quorum);
   bool may_quiesce(const Leader& leader) const;
+  using ProgressIndex = LogIndex (Progress::*)() const;
+  LogIndex stored_by(Leader& leader, uint32_t quorum, ProgressIndex match_of);
+  LogIndex replicated_enough(Leader& leader);
   void advance_commit(Leader& leader);
   void lead(Leader& leader);
   void resign(Leader& leader);

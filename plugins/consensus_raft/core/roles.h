@@ -52,6 +52,8 @@ struct Leader {
 
   std::vector<Progress> peers;  // every other member, sorted by id
   LogIndex term_start;          // the no-op that begins this term
+  bool established = false;     // a majority stores it, even if the write quorum does not
+  LogIndex applied_elsewhere;   // a peer has applied it, so an earlier leader has committed it
   uint64_t round = 0;           // the last heartbeat round that went out
   std::deque<Round> rounds;     // not confirmed yet; kept for the lease
   uint64_t lease_from_ns = 0;   // a quorum has followed since; 0: never

@@ -128,7 +128,11 @@ void GroupReplica::start_receiver(const WantedSnapshot& wanted) {
   if (wanted.position.index < applier_->applied()) {
     // Of a log that was damaged: the state here has come further, and does not go back.
     GREY_MARK("snapshot: offered to an engine that is ahead of it");
-    (void)send_snapshot_message(wanted.from, wanted.position, SnapshotEnd{SnapshotOutcome::busy});
+    // A new leader whose write quorum needs this replica cannot commit up to that state by itself.
+    const AppliedState state = machine_->applied();
+    for (const LogPosition at : {wanted.position, {Term(state.term), LogIndex(state.index)}}) {
+      (void)send_snapshot_message(wanted.from, at, SnapshotEnd{SnapshotOutcome::busy});
+    }
     return;
   }
   if (receiver_) {
@@ -168,6 +172,7 @@ void GroupReplica::receive_snapshot(uint32_t from_node, const SnapshotMessage& m
   } else if (const auto* chunk = std::get_if<SnapshotChunk>(&message.body)) {
     if (receiver) receiver->on_chunk(*chunk, frame);
   } else {
+    core().applied_elsewhere(message.snapshot);
     if (sender) sender->on_end(message.snapshot, std::get<SnapshotEnd>(message.body).outcome);
     if (receiver) receiver->stop();
   }

@@ -67,7 +67,7 @@ std::string Stage::run(const std::string& line) {
       {"drop", &Stage::drop},         {"cut", &Stage::cut},        {"mend", &Stage::mend},
       {"propose", &Stage::propose},   {"read", &Stage::read},      {"change", &Stage::change},
       {"transfer", &Stage::transfer}, {"crash", &Stage::crash},    {"restart", &Stage::restart},
-      {"compact", &Stage::compact},   {"show", &Stage::show}};
+      {"compact", &Stage::compact},   {"show", &Stage::show},      {"wipe", &Stage::wipe}};
   said_.clear();
   Words words(line);
   std::string name;
@@ -119,6 +119,7 @@ void Stage::nodes(Words& words) {
   while (words >> word) {
     if (word == "plus") words >> spares;
     if (word == "with") words >> entries_a_message_;
+    if (word == "write_quorum") words >> write_quorum_;
   }
   Configuration first;
   for (uint64_t i = 1; i <= voters; ++i) first.voters.push_back(ReplicaId(i));
@@ -156,6 +157,7 @@ void Stage::start(ReplicaId id) {
   Actor& started = actors_[id];
   RestoredState restored(started.boundary);
   restored.hard_state = started.hard_state;
+  restored.damaged_until = started.damaged_until;
   for (const Entry& entry : started.log) {
     if (!restored.add(entry, kCacheBytes).ok()) judge_.failed(id, "its log cannot be read");
   }
@@ -165,6 +167,7 @@ void Stage::start(ReplicaId id) {
   options.election_timeout_ns = kTimeoutNs;
   options.heartbeat_interval_ns = kHeartbeatNs;
   options.max_append_entries = entries_a_message_;
+  options.write_quorum = write_quorum_;
   judge_.starts_at(id, restored.applied);
   started.core = std::make_unique<Raft>(options, std::move(restored), started.now);
   collect(id);
@@ -179,6 +182,18 @@ void Stage::crash(Words& words) {
 void Stage::restart(Words& words) {
   const ReplicaId id = id_of(words);
   if (id != kNobody) start(id);
+}
+
+// As the driver restores a replica whose engine is lost.
+void Stage::wipe(Words& words) {
+  const ReplicaId id = living_of(words);
+  if (id == kNobody) return;
+  Actor& owner = actor(id);
+  owner.damaged_until = owner.core->log().last();
+  owner.hard_state.commit = LogIndex(0);
+  owner.boundary.position = {};
+  owner.log.clear();
+  start(id);
 }
 
 void Stage::compact(Words& words) {
@@ -434,6 +449,7 @@ void Stage::carry_out(ReplicaId id, Effects& out) {
 
 void Stage::write(Actor& writer, const Effects& out) {
   if (out.hard_state) writer.hard_state = *out.hard_state;
+  writer.damaged_until = writer.core->damaged_until();
   while (out.truncate_from && !writer.log.empty() &&
          writer.log.back().index >= *out.truncate_from) {
     writer.log.pop_back();

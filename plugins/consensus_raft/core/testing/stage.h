@@ -32,6 +32,7 @@ class Stage {
     HardState hard_state;
     SnapshotMeta boundary;
     std::vector<Entry> log;  // durable
+    std::optional<LogPosition> damaged_until;
     uint64_t lives = 0;
   };
   struct Letter {
@@ -56,6 +57,7 @@ class Stage {
   void transfer(Words& words);
   void crash(Words& words);
   void restart(Words& words);
+  void wipe(Words& words);
   void compact(Words& words);
   void show(Words& words);
 
@@ -86,6 +88,7 @@ class Stage {
   std::map<uint64_t, std::string> names_;  // of proposals, by id
   uint64_t next_id_ = 1;
   uint64_t entries_a_message_ = 4096;
+  uint32_t write_quorum_ = 0;
   Judge judge_;
   std::string said_;
 };
