@@ -18,7 +18,8 @@ grey_add_plugin(consensus_raft
     driver/group_leadership.cc driver/group_membership.cc driver/group_replica.cc
     driver/group_snapshots.cc driver/group_status.cc driver/lane_liveness.cc driver/log_drops.cc driver/log_face.cc
     driver/loop_driver.cc driver/membership_change.cc driver/replica_rebuild.cc driver/recovery_face.cc
-    driver/overfill_guard.cc driver/raft_consensus.cc driver/read_queue.cc driver/restoration.cc driver/snapshot_limits.cc
+    driver/overfill_guard.cc driver/raft_consensus.cc driver/read_queue.cc driver/replay_position.cc
+    driver/restoration.cc driver/snapshot_limits.cc
     driver/snapshot_receiver.cc driver/snapshot_sender.cc driver/space_watch.cc driver/wire.cc
     driver/slow_disk_detector.cc driver/slow_disk_watch.cc log/lane_file_check.cc
     sharing/log_handle.cc sharing/loop_logs.cc sharing/loop_map.cc
@@ -34,7 +35,7 @@ if(GREY_BUILD_TESTS)
 
   grey_add_test(consensus_raft_log_test
     SOURCES log/lane_faults_test.cc log/lane_life_test.cc log/lane_set_test.cc log/lane_space_test.cc log/lane_test.cc
-            log/names_test.cc log/recovered_group_test.cc log/replica_change_test.cc upkeep/lane_survey_test.cc
+            log/lane_replay_test.cc log/names_test.cc log/recovered_group_test.cc log/replica_change_test.cc upkeep/lane_survey_test.cc
             sharing/log_handle_test.cc sharing/loop_map_test.cc log/encryption/encrypted_lane_test.cc
     LIBRARIES consensus_raft_testing LABELS unit quick)
   grey_add_test(consensus_raft_driver_test
@@ -44,7 +45,7 @@ if(GREY_BUILD_TESTS)
             driver/quiesce_test.cc driver/restoration_test.cc driver/restored_copy_test.cc
             driver/lost_engine_test.cc driver/snapshot_limits_test.cc driver/snapshot_bounds_test.cc driver/snapshot_test.cc driver/catch_up_test.cc
             driver/overfill_guard_test.cc driver/replica_rebuild_test.cc driver/status_test.cc driver/wire_test.cc
-            driver/slow_disk_detector_test.cc driver/write_quorum_test.cc
+            driver/slow_disk_detector_test.cc driver/write_quorum_test.cc driver/replay_position_test.cc
     LIBRARIES consensus_raft_testing)
   add_test(NAME consensus_raft_shared_lane_test COMMAND consensus_raft_driver_test)
   set_tests_properties(consensus_raft_shared_lane_test PROPERTIES LABELS "unit;gtest"

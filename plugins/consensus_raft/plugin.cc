@@ -45,6 +45,14 @@ GREY_PLUGIN_DESCRIPTOR({
                  "snapshot transfer the log may grow to twice the budget or, if that is more, to "
                  "half of the spare disk space (up to 1,024 segments). Default: 128MiB per event "
                  "loop, from 512MiB to 4GiB."},
+            {.name = "max_replay_log",
+             .type = "size",
+             .default_text = "8GiB",
+             .allowed = "0..1TiB",
+             .documentation =
+                 "Size to which all log lanes may grow, even beyond log_budget, so that an absent "
+                 "member can catch up without snapshots. Also limited to a third of the spare disk "
+                 "space, to 512 segments, and to an index of 1/16 of runtime.memory. 0: off."},
             {.name = "min_free",
              .type = "size",
              .default_text = "64MiB",

@@ -12,7 +12,7 @@ from harness import Settings, Unanswered, main, on_each, wait_until
 KEY = "/v1/kv/shop/key"
 STALE_KEY = KEY + "?consistency=stale"
 STALE_BACKUP = "/v1/snapshot?consistency=stale"
-SMALL_LOGS = {"raft": {"log_budget": "16MiB", "segment_size": "1MiB"}}
+SMALL_LOGS = {"raft": {"log_budget": "16MiB", "segment_size": "1MiB", "max_replay_log": "0B"}}
 
 
 class Prober:

@@ -5,6 +5,7 @@
 #ifndef GREY_RAFT_CORE_MESSAGE_H_
 #define GREY_RAFT_CORE_MESSAGE_H_
 
+#include <optional>
 #include <variant>
 #include <vector>
 
@@ -61,6 +62,8 @@ struct Heartbeat {
   uint64_t echo_ns = 0;
   LogIndex leader_commit{};
   LogIndex stable{};  // the leader's own log is on stable storage up to here
+  // The driver's, see ReplayPosition: a member may need the entries after this one.
+  std::optional<LogIndex> replay_after{};
 };
 
 struct HeartbeatResponse {

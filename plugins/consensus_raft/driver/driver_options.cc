@@ -10,6 +10,7 @@ namespace {
 
 constexpr uint64_t kLogBytesPerLoop = 128 << 20;
 constexpr uint64_t kMaxDefaultLogBytes = uint64_t{4} << 30;
+constexpr MemoryShare kReplayIndexShare{16, 16 << 20, uint64_t{1} << 30};
 
 }  // namespace
 
@@ -28,6 +29,8 @@ DriverOptions DriverOptions::from(Host* host) {
   options.commit_delay_ns = config->duration_ns("commit_delay", options.commit_delay_ns);
   options.log_budget = config->size_bytes(
       "log_budget", std::clamp(loops * kLogBytesPerLoop, options.log_budget, kMaxDefaultLogBytes));
+  options.max_replay_log = config->size_bytes("max_replay_log", options.max_replay_log);
+  options.max_replay_index = memory_share(config, kReplayIndexShare);
   options.min_free = config->size_bytes("min_free", options.min_free);
   options.bootstrap_groups = static_cast<uint64_t>(config->integer("storage.shards", 32)) + 1;
   options.share_memory(config, 0);

@@ -15,6 +15,8 @@ struct DriverOptions {
   uint64_t segment_size = 16 << 20;
   uint64_t commit_delay_ns = 2'000'000;   // see LaneOptions
   uint64_t log_budget = 512 << 20;        // over all lanes
+  uint64_t max_replay_log = uint64_t{8} << 30;  // over all lanes, see ReplayLimits
+  uint64_t max_replay_index = 64 << 20;         // likewise
   uint64_t min_free = 64 << 20;           // of the disk; below it the disk is nearly full
   uint64_t max_inflight_bytes = 8 << 20;  // to one peer of one group
   uint64_t max_append_bytes = 1 << 20;

@@ -211,7 +211,8 @@ void GroupReplica::carry_out() {
 }
 
 void GroupReplica::send_messages() {
-  for (const Message& message : effects_.messages) {
+  for (Message& message : effects_.messages) {
+    replay_.announce(&message);
     if (const uint32_t node = node_of(message.to)) host_->send(node, number_, message);
   }
 }
@@ -286,6 +287,7 @@ bool GroupReplica::receive(uint32_t from_node, Message message) {
   }
   const auto* offer = std::get_if<SnapshotOffer>(&message.body);
   const WantedSnapshot offered{message.from, offer ? offer->snapshot : kNoSnapshot};
+  replay_.learn(message);
   if (!core().step(std::move(message)).ok()) return false;
   if (offered.position != kNoSnapshot) rebuild_.on_offer(offered);
   return true;
@@ -367,6 +369,7 @@ void GroupReplica::on_slow_tick() {
   if (core_.removed() && !receiver_ && applier_->caught_up()) drop_log();
   if (rebuild_.corrupt()) host_->wake(this);
   watch_engine();
+  replay_.update(host_->now().monotonic_ns);
   release_log();
   watch_space();
   overfill_.watch_followers();
@@ -399,7 +402,8 @@ bool GroupReplica::release_log() {
   LogIndex index = std::min(LogIndex(machine_->durable_index()), core_.applied_index());
   index = std::min(index, core_.log().stable());
   if (!transfers_hold_too_much()) index = std::min(index, log_needed_from());
-  return log_->release(index, replicated(), core_.log(), core_.configurations());
+  return log_->release({index, replicated(), replay_.replay_after()}, core_.log(),
+                       core_.configurations());
 }
 
 void GroupReplica::log_compacted(LogIndex index) {

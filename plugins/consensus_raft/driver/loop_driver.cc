@@ -17,6 +17,7 @@ constexpr uint64_t kFillingDiskTickNs = 50'000'000;
 constexpr uint64_t kShortestNs = 500'000;
 constexpr uint64_t kDrainLimitNs = 2'000'000'000;
 constexpr uint32_t kConfirmingReadsLevel = 4;
+constexpr uint32_t kReplayPositionLevel = 6;
 constexpr uint64_t kFrameLimit = 4 << 20;  // a frame that has grown so large goes out at once
 
 // Whether the node's earlier replica is given up for the one that is asked for. That one's engine
@@ -232,13 +233,19 @@ void LoopDriver::slow_tick() {
     }
     lane->show_condition(options_.election_timeout_ns);
     lane->save_commit_indexes();
-    lane->retain(space_->retention());
+    lane->retain(space_->retention(), replay_limits());
   }
   logs_->flush();
   drops_.look_at_lanes();
   if (loop_->index() == 0) space_->look();
   watch_disk_speed();
   if (drained_) continue_drain();
+}
+
+// Half of what a transfer may use, so that a full replay log does not restart transfers.
+ReplayLimits LoopDriver::replay_limits() const {
+  return {std::min(options_.max_replay_log / space_->lanes(), space_->spare_bytes_per_lane() / 2),
+          options_.max_replay_index / space_->lanes()};
 }
 
 void LoopDriver::watch_disk_speed() {
@@ -319,6 +326,12 @@ void LoopDriver::send(uint32_t node, uint32_t group, const Message& message) {
   if (read && read->confirms_leader && feature_level_ < kConfirmingReadsLevel) {
     return send(node, group,
                 {message.from, message.to, message.term, ReadIndexRequest{read->context}});
+  }
+  const auto* heartbeat = std::get_if<Heartbeat>(&message.body);
+  if (heartbeat && heartbeat->replay_after && feature_level_ < kReplayPositionLevel) {
+    Heartbeat older = *heartbeat;
+    older.replay_after.reset();
+    return send(node, group, {message.from, message.to, message.term, older});
   }
   const auto found = peers_.find(node);
   if (found == peers_.end() || !found->second.up) return;

@@ -108,6 +108,7 @@ class LoopDriver final : public GroupHost, private PeerObserver {
   void on_timer();
   void arm_timer(uint64_t deadline_ns);
   void slow_tick();
+  ReplayLimits replay_limits() const;
   void watch_disk_speed();
   void tell_of_leaders(uint64_t missing);
   void say_alive();

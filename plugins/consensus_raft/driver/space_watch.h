@@ -33,6 +33,7 @@ class SpaceWatch {
   // A lane's share of the free space beyond filling_up(), and of the segments that may be open at
   // once. 0 if the free space is unknown.
   uint64_t spare_bytes_per_lane() const { return spare_.load(std::memory_order_relaxed); }
+  size_t lanes() const { return lanes_; }
   LogRetention retention() const { return retention_.load(std::memory_order_relaxed); }
   const LaneFileCheck& lane_files() const { return lane_files_; }
   // Any loop. Whether a follower may store `bytes` of entries and still keep about half of

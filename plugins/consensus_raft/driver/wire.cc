@@ -127,6 +127,7 @@ void put_body(const Heartbeat& body, ByteWriter* out) {
   put_numbers(out, body.commit.term.value(), body.commit.index.value(), body.round,
               static_cast<uint8_t>(body.quiesce), body.echo_ns, body.leader_commit.value(),
               body.stable.value());
+  if (body.replay_after) out->put(body.replay_after->value());
 }
 void get_body(WireReader* in, Heartbeat* body) {
   body->commit = get_position(in);
@@ -135,6 +136,7 @@ void get_body(WireReader* in, Heartbeat* body) {
   body->echo_ns = in->number<uint64_t>();
   body->leader_commit = get_index(in);
   body->stable = get_index(in);
+  if (in->remaining() != 0) body->replay_after = get_index(in);
 }
 void put_body(const HeartbeatResponse& body, ByteWriter* out) {
   out->put(body.round);

@@ -22,23 +22,24 @@ std::vector<MessageBody> one_of_each() {
     entry.payload = Buffer::copy_of(std::string(i * 10, 'p'));
     append.entries.push_back(entry);
   }
-  return {PreVoteRequest{Term(5), kPosition},
-          PreVoteResponse{Term(5), true},
-          VoteRequest{kPosition, true},
-          VoteResponse{true},
-          append,
-          AppendResponse{true, LogIndex(9), kPosition, true},
-          Heartbeat{{Term(3), LogIndex(8)}, 77, true, 5'000, LogIndex(9), LogIndex(12)},
-          HeartbeatResponse{77, 5'001, true},
-          ReadIndexRequest{123, true},
-          ReadIndexResponse{123, LogIndex(5), true},
-          TimeoutNow{},
-          SnapshotOffer{kPosition},
-          MembershipQuery{},
-          Removal{},
-          Wake{},
-          RecallRequest{},
-          RecallResponse{{Term(3), LogIndex(44)}}};
+  return {
+      PreVoteRequest{Term(5), kPosition},
+      PreVoteResponse{Term(5), true},
+      VoteRequest{kPosition, true},
+      VoteResponse{true},
+      append,
+      AppendResponse{true, LogIndex(9), kPosition, true},
+      Heartbeat{{Term(3), LogIndex(8)}, 77, true, 5'000, LogIndex(9), LogIndex(12), LogIndex(7)},
+      HeartbeatResponse{77, 5'001, true},
+      ReadIndexRequest{123, true},
+      ReadIndexResponse{123, LogIndex(5), true},
+      TimeoutNow{},
+      SnapshotOffer{kPosition},
+      MembershipQuery{},
+      Removal{},
+      Wake{},
+      RecallRequest{},
+      RecallResponse{{Term(3), LogIndex(44)}}};
 }
 
 ByteWriter frame_of_each() {

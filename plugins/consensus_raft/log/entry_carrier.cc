@@ -10,18 +10,32 @@ namespace {
 
 constexpr uint64_t kPieceBytes = 1 << 20;
 constexpr uint64_t kPiecesOfSegment = 2;  // so many fill one
+constexpr uint32_t kFollowingRounds = 16;
 
 }  // namespace
 
 void EntryCarrier::begin(LaneGroup* group) {
-  if (group->carrying || group->pending_runs != 0) return;
-  group->carrying = true;
-  group->carried.clear();
-  read({group, group->runs.front().first, group->last, group->changes});
+  if (group->pending_runs != 0) return;
+  start({group, group->runs.front().first, group->last, group->changes, 0});
+}
+
+// Never from a later index: recovery would join the copy to an aborted one that ends just before.
+void EntryCarrier::begin_following(LaneGroup* group) {
+  const LogIndex first =
+      std::max(group->runs.front().first, group->state.boundary.position.index + 1);
+  start({group, first, group->last, group->changes, kFollowingRounds});
+}
+
+void EntryCarrier::start(const Progress& progress) {
+  if (std::exchange(progress.group->carrying, true)) return;
+  progress.group->carried.clear();
+  read(progress);
 }
 
 bool EntryCarrier::goes_on(const Progress& progress) const {
-  return progress.group->changes == progress.changes && !lane_->failed && !lane_->closing;
+  const LaneGroup& group = *progress.group;
+  return group.changes == progress.changes &&
+         (group.last == progress.last || progress.rounds != 0) && !lane_->failed && !lane_->closing;
 }
 
 void EntryCarrier::give_up(LaneGroup* group) {
@@ -45,17 +59,16 @@ void EntryCarrier::take(const Progress& progress, const std::vector<Entry>& entr
   piece.after.next = entries.back().index + 1;
   const uint32_t group = progress.group->number;
   piece.run = lane_->cipher.put_run(group, RecordType::carried, entries, &piece.records);
-  if (piece.after.next > progress.last) put_carried_end(group, progress.last, &piece.records);
   pieces_.push_back(std::move(piece));
 }
 
 void EntryCarrier::add_to_batch() {
   for (; !pieces_.empty(); pieces_.pop_front()) {
-    const Piece& piece = pieces_.front();
+    Piece& piece = pieces_.front();
     if (!goes_on(piece.after)) {
       give_up(piece.after.group);
     } else if (writer_->has_room_now(piece.records.size())) {
-      put(piece);
+      put(&piece);
     } else if (writer_->short_of_space()) {
       GREY_MARK("reclaim: no room to carry entries forward");
       give_up(piece.after.group);
@@ -65,10 +78,16 @@ void EntryCarrier::add_to_batch() {
   }
 }
 
-void EntryCarrier::put(const Piece& piece) {
-  const Progress progress = piece.after;
+// A copy replaces everything after its first entry, so it ends only at the current end of the log.
+void EntryCarrier::put(Piece* piece) {
+  Progress progress = piece->after;
+  if (progress.next > progress.last && progress.last != progress.group->last) {
+    progress.last = progress.group->last;
+    --progress.rounds;
+  }
   const bool last = progress.next > progress.last;
-  writer_->add_carried(progress.group, piece.records.view(), piece.run, last);
+  if (last) put_carried_end(progress.group->number, progress.last, &piece->records);
+  writer_->add_carried(progress.group, piece->records.view(), piece->run, last);
   writer_->add_notice({progress.group, 0, [this, progress, last] {
                          if (!last) return read(progress);
                          GREY_MARK("reclaim: a segment freed by carrying its entries forward");

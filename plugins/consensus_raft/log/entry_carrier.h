@@ -17,6 +17,8 @@ class EntryCarrier {
 
   // Given up when the group's log changes meanwhile, or when there is no room.
   void begin(LaneGroup* group);
+  // The same from the group's boundary on, but it follows a few appends, as a quiet group has them.
+  void begin_following(LaneGroup* group);
   // Adds to the batch that is about to be closed what has been read, as far as there is room.
   void add_to_batch();
   bool waits() const { return !pieces_.empty(); }
@@ -31,6 +33,7 @@ class EntryCarrier {
     LogIndex next;     // the first entry that is not carried yet
     LogIndex last;     // of the log
     uint64_t changes;  // of the group when it began
+    uint32_t rounds;   // in which `last` may still follow the log
   };
   // Read, and not written yet.
   struct Piece {
@@ -39,11 +42,12 @@ class EntryCarrier {
     ByteWriter records;
   };
 
+  void start(const Progress& progress);
   bool goes_on(const Progress& progress) const;
   void give_up(LaneGroup* group);
   void read(const Progress& progress);
   void take(const Progress& progress, const std::vector<Entry>& entries);
-  void put(const Piece& piece);
+  void put(Piece* piece);
 
   LaneContext* lane_;
   BatchWriter* writer_;

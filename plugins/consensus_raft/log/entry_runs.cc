@@ -47,4 +47,12 @@ uint64_t EntryRuns::bytes_between(LogIndex from, LogIndex last) const {
   return newest.before + newest.size - begin->before;
 }
 
+LogIndex EntryRuns::start_of_newest(uint64_t bytes, LogIndex last) const {
+  if (runs_.empty()) return last;
+  const uint64_t end = runs_.back().before + runs_.back().size;
+  const auto first = std::partition_point(
+      runs_.begin(), runs_.end(), [&](const EntryRun& run) { return end - run.before > bytes; });
+  return first == runs_.end() ? last : first->first - 1;
+}
+
 }  // namespace grey::raft

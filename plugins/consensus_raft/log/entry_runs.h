@@ -55,6 +55,9 @@ class EntryRuns {
 
   // Of the runs that begin after `from`, up to `last`. Takes the same time however many there are.
   uint64_t bytes_between(LogIndex from, LogIndex last) const;
+  // The lowest index after which the runs take at most `bytes`; `last` if the newest takes more.
+  LogIndex start_of_newest(uint64_t bytes, LogIndex last) const;
+  uint64_t memory_bytes() const { return runs_.size() * sizeof(EntryRun); }
 
  private:
   std::deque<EntryRun>::const_iterator behind(LogIndex index) const;

@@ -94,7 +94,6 @@ void Lane::append(LaneGroup* group, const LogWrite& effects) {
     }
   }
   if (!effects.append.empty()) {
-    ++group->changes;
     group->last = effects.append.back().index;
     writer_.add_entries(group, effects.append);
   }
@@ -183,12 +182,14 @@ void Lane::reclaim_soon() {
   if (!std::exchange(reclaim_is_due_, true)) context_.loop->defer(TurnPhase::step, &reclaim_task_);
 }
 
-void Lane::retain(LogRetention retention) {
-  reclaimer_.set_retention(retention);
+void Lane::retain(LogRetention retention, ReplayLimits replay) {
+  reclaimer_.set_retention(retention, replay);
   if (context_.failed || context_.closing) return;
   rewriter_.tick();
   const bool frees_space = retention != LogRetention::budget;
-  if (frees_space || rewriter_.wants_oldest_released()) reclaimer_.run();
+  if (frees_space || rewriter_.wants_oldest_released() || reclaimer_.holds_replay()) {
+    reclaimer_.run();
+  }
   if (frees_space) context_.keeper.remove_spare_files();
 }
 

@@ -93,7 +93,7 @@ class Lane {
   void reclaim_soon();
   // Call periodically. Below LogRetention::budget the lane returns disk space to the file system.
   // Also advances a rewrite.
-  void retain(LogRetention retention);
+  void retain(LogRetention retention, ReplayLimits replay = {});
 
   // The mean latency of the syncs since the last call, or the age of the one in flight if that is
   // greater and at least `long_ns`. 0: neither exists.

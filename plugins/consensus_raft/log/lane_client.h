@@ -21,6 +21,8 @@ class LaneClient {
   virtual LogIndex compactable() = 0;
   // The highest index that no other replica is known to lack.
   virtual LogIndex replicated() { return LogIndex(UINT64_MAX); }
+  // The entries after this index are worth keeping beyond the budget, within ReplayLimits.
+  virtual LogIndex replay_after() { return LogIndex(UINT64_MAX); }
   // Lets go of the entries up to `index`, at most compactable(), and returns what stands there.
   virtual SnapshotMeta compact(LogIndex index) = 0;
   // Entries pin a segment only because the engine could lose their effects: make them durable and

@@ -18,11 +18,12 @@ struct LaneGroup {
   LogIndex last;                // of the log, as last handed to the lane
   EntryRuns runs;               // of what was written
   uint32_t pending_runs = 0;    // that are on their way; carried ones do not count
-  uint64_t changes = 0;         // raised whenever entries come or go
+  uint64_t changes = 0;         // raised whenever entries go
   bool commit_unsaved = false;  // the commit index of `state` is ahead of the log
   LaneClient* client = nullptr;
   bool carrying = false;  // its entries are being read and written again
   EntryRuns carried;      // those that are; they take the place of `runs` at the end
+  uint64_t carried_in = 0;  // the segment generation of the last attempt to carry its replay
   // From recovery, until the group is opened.
   std::optional<RestoredState> restored;
   std::string problem;  // what was wrong with its log, which counts as damaged since; or ""

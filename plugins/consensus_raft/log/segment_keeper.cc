@@ -331,6 +331,8 @@ void SegmentKeeper::job_done(const std::shared_ptr<Job>& job) {
   left.insert(left.end(), job->leaving.begin(), job->leaving.end());
   // If the next segment exists, only repeating the failed job tells the lane that space is back.
   drop_wanted_ = !leaving_.empty() || (next_ && !job->stored);
+  // An idle lane starts no other job that would delete them.
+  if (freed && free_.size() > kSpareFiles) drop_wanted_ = true;
   if (job->status.ok()) {
     if (job->prepares) {
       next_ = std::make_unique<Segment>(Segment{job->next, std::move(job->file)});

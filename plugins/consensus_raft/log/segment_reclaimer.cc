@@ -9,6 +9,17 @@ namespace grey::raft {
 namespace {
 
 constexpr uint64_t kLooksPerSegment = 16;
+// The copies of quiet groups take at most this part of the log that they let go.
+constexpr uint64_t kCarriedPart = 4;
+constexpr uint64_t kMaxQuietBytes = 16 << 20;  // recovery holds a copy in memory
+constexpr int64_t kQuietCarries = 4;           // at once; each adds about 1 MiB to a batch
+
+// The group's last entry in the segments up to `generation`; 0 if it has none there.
+LogIndex last_through(const LaneGroup& group, uint64_t generation) {
+  if (group.runs.empty() || group.runs.front().generation > generation) return LogIndex(0);
+  const EntryRun* later = group.runs.first_after(generation);
+  return later ? later->first - 1 : group.last;
+}
 
 }  // namespace
 
@@ -25,13 +36,19 @@ void SegmentReclaimer::run() {
   generation_ = segments.back().info.generation;
   offset_ = writer_->end().offset;
   carried_ = carrier_->finished();
+  holds_replay_ = false;
   uint64_t kept = 0;
   for (size_t i = writer_->pending_drops(); i < segments.size(); ++i) kept += segments[i].info.size;
   while (segments.size() > writer_->pending_drops() + 1 && !enough_kept(kept)) {
     const uint64_t oldest = segments[writer_->pending_drops()].info.size;
-    if (!compact_oldest(kept)) return;
+    holds_replay_ = keep_for_replay(kept);
+    if (holds_replay_ || !compact_oldest(kept)) return;
     kept -= oldest;
   }
+}
+
+uint64_t SegmentReclaimer::oldest_generation() const {
+  return lane_->keeper.segments()[writer_->pending_drops()].info.generation;
 }
 
 // On a full disk the segments are all the room there is: one that is free can be used again.
@@ -50,32 +67,84 @@ bool SegmentReclaimer::enough_kept(uint64_t kept) const {
 
 // A follower that loses its place in the log needs a snapshot, and disk space for that.
 bool SegmentReclaimer::oldest_is_replicated() const {
-  const uint64_t generation = lane_->keeper.segments()[writer_->pending_drops()].info.generation;
-  for (const auto& [number, group] : lane_->groups) {
-    if (!group->client || group->runs.empty()) continue;
-    if (group->runs.front().generation > generation) continue;
-    const EntryRun* later = group->runs.first_after(generation);
-    if (group->client->replicated() < (later ? later->first - 1 : group->last)) return false;
+  return std::ranges::all_of(lane_->groups, [this](const auto& each) {
+    const LaneGroup& group = *each.second;
+    return !group.client || group.client->replicated() >= last_through(group, oldest_generation());
+  });
+}
+
+// Whether the oldest segment stays for now, because a member will replay entries in it.
+bool SegmentReclaimer::keep_for_replay(uint64_t kept) {
+  if (retention_ != LogRetention::budget || writer_->short_of_space() ||
+      rewriter_->wants_oldest_released()) {
+    return false;
   }
+  std::vector<LaneGroup*> holders;
+  uint64_t index_bytes = 0;
+  for (const auto& [number, group] : lane_->groups) {
+    index_bytes += group->runs.memory_bytes();
+    const LogIndex last = last_through(*group, oldest_generation());
+    if (group->client && last > group->state.boundary.position.index &&
+        last > group->client->replay_after()) {
+      holders.push_back(group.get());
+    }
+  }
+  const auto exceeds_part = [&](uint64_t divisor) {
+    return kept > replay_limits_.log_bytes / divisor ||
+           index_bytes > replay_limits_.index_bytes / divisor;
+  };
+  if (holders.empty() || exceeds_part(1)) return false;
+  if (kept > lane_->options.budget_bytes || exceeds_part(2)) carry_quiet(kept, holders);
   return true;
+}
+
+// A quiet group's few entries would either keep the segments of the busy ones, or go with them.
+// Each group gets one attempt per segment written.
+void SegmentReclaimer::carry_quiet(uint64_t kept, const std::vector<LaneGroup*>& groups) {
+  const uint64_t quiet_bytes = std::min(kept / kCarriedPart / lane_->groups.size(), kMaxQuietBytes);
+  int64_t running = std::ranges::count_if(groups, &LaneGroup::carrying);
+  for (LaneGroup* group : groups) {
+    if (running >= kQuietCarries || lane_->closing) return;
+    const LogIndex after = group->client->replay_after();
+    if (group->carrying || group->carried_in == generation_ ||
+        group->runs.bytes_between(after, group->last) > quiet_bytes) {
+      continue;
+    }
+    if (after > group->state.boundary.position.index) {
+      if (group->client->compactable() < after) {
+        group->client->make_durable();
+        continue;
+      }
+      move_boundary(group, after);
+      writer_->gathered();
+    }
+    group->carried_in = generation_;
+    carrier_->begin_following(group);
+    ++running;
+  }
+}
+
+void SegmentReclaimer::move_boundary(LaneGroup* group, LogIndex index) {
+  group->state.boundary = group->client->compact(index);
+  ++group->changes;
+  put_boundary(group->number, RecordType::boundary, group->state.boundary, &writer_->bytes());
 }
 
 // Moves every group's boundary behind the oldest segment, if all of them allow it.
 bool SegmentReclaimer::compact_oldest(uint64_t kept) {
   if (lane_->groups.empty() && !rewriter_->wants_oldest_released()) return false;
-  const uint64_t generation = lane_->keeper.segments()[writer_->pending_drops()].info.generation;
+  const uint64_t generation = oldest_generation();
   std::vector<std::pair<LaneGroup*, LogIndex>> moves;
   std::vector<LaneGroup*> pins;
   bool allowed = true;
   for (const auto& [number, group] : lane_->groups) {
     if (group->runs.empty() || group->runs.front().generation > generation) continue;
-    const EntryRun* later = group->runs.first_after(generation);
-    if (!later && group->pending_runs != 0) {
+    if (!group->runs.first_after(generation) && group->pending_runs != 0) {
       allowed = false;  // where its log goes on is known after the next write
       continue;
     }
     const LogIndex target =
-        std::max(later ? later->first - 1 : group->last, group->state.boundary.position.index);
+        std::max(last_through(*group, generation), group->state.boundary.position.index);
     if (group->client && group->client->compactable() >= target) {
       moves.emplace_back(group.get(), target);
       continue;
@@ -93,10 +162,8 @@ bool SegmentReclaimer::compact_oldest(uint64_t kept) {
   }
   if (!pins.empty() || !allowed) return false;
   for (const auto& [group, target] : moves) {
-    group->state.boundary = group->client->compact(target);
+    move_boundary(group, target);
     group->runs.drop_through(generation);
-    ++group->changes;
-    put_boundary(group->number, RecordType::boundary, group->state.boundary, &writer_->bytes());
   }
   if (lane_->groups.empty()) {
     writer_->add_notice({});  // the drop needs a batch

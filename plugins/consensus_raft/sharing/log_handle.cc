@@ -28,7 +28,8 @@ LogHandle::LogHandle(LanePort* port, uint32_t number, const GroupState& state)
 void LogHandle::set_user(LogUser* user) {
   end_reservations();
   user_ = user;
-  compactable_ = replicated_ = LogIndex(0);
+  needs_ = {};
+  start_of_newest_ = LogIndex(0);
   port_->requests.send([this, is_open = user != nullptr, serial = ++user_serial_] {
     in_lane_.group->client = is_open ? static_cast<LaneClient*>(this) : nullptr;
     in_lane_.user_serial = serial;
@@ -102,7 +103,8 @@ void LogHandle::drop(std::function<void()> done) {
 void LogHandle::restart_at(const SnapshotMeta& boundary) {
   state_.boundary = boundary;
   last_ = boundary.position.index;
-  compactable_ = replicated_ = LogIndex(0);
+  needs_ = {};
+  start_of_newest_ = LogIndex(0);
   port_->requests.add([this] { in_lane_.release = {}; });
 }
 
@@ -129,17 +131,24 @@ void LogHandle::read(LogIndex first, LogIndex last, uint64_t max_bytes, EntriesR
 }
 
 // Acting on a release later is safe, because the lane could have compacted when it was made.
-bool LogHandle::release(LogIndex compactable, LogIndex replicated, const LogView& log,
+bool LogHandle::release(const LogNeeds& needs, const LogView& log,
                         const ConfigurationHistory& configurations) {
-  if (compactable == compactable_ && replicated == replicated_) return false;
-  const bool has_risen = compactable > std::exchange(compactable_, compactable);
-  replicated_ = replicated;
-  Release release{compactable, replicated, log.without_entries(), configurations};
+  if (needs == needs_) return false;
+  const bool has_risen = needs.compactable > std::exchange(needs_, needs).compactable;
+  Release release{needs, log.without_entries(), configurations};
   port_->requests.send([this, has_risen, release = std::move(release)]() mutable {
     in_lane_.release = std::move(release);
     if (has_risen) port_->lane->reclaim_soon();
   });
   return has_risen;
+}
+
+LogIndex LogHandle::start_of_newest(uint64_t bytes) {
+  port_->requests.send([this, bytes] {
+    const LogIndex index = in_lane_.group->runs.start_of_newest(bytes, in_lane_.group->last);
+    port_->replies.send([this, index] { start_of_newest_ = index; });
+  });
+  return start_of_newest_;
 }
 
 uint64_t LogHandle::backlog_bytes(LogIndex from, LogIndex last) {

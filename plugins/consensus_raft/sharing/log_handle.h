@@ -24,6 +24,14 @@ class LogUser {
   ~LogUser() = default;
 };
 
+// A group's responses to the questions of LaneClient. The defaults keep the whole log.
+struct LogNeeds {
+  LogIndex compactable;
+  LogIndex replicated;
+  LogIndex replay_after;
+  friend bool operator==(const LogNeeds&, const LogNeeds&) = default;
+};
+
 // On the group's loop. It outlives the group's replicas and all calls on its port. Methods without
 // a comment are the lane's, and take effect there in the order of the calls.
 class LogHandle final : private LaneClient {
@@ -60,8 +68,10 @@ class LogHandle final : private LaneClient {
   void read(LogIndex first, LogIndex last, uint64_t max_bytes, EntriesRead done);
 
   // Lets the lane compact up to `compactable` without asking. Returns whether that index has risen.
-  bool release(LogIndex compactable, LogIndex replicated, const LogView& log,
+  bool release(const LogNeeds& needs, const LogView& log,
                const ConfigurationHistory& configurations);
+  // See EntryRuns::start_of_newest(); possibly the previous call's result.
+  LogIndex start_of_newest(uint64_t bytes);
   // The size of the entries after `from` up to `last`; possibly the previous call's result.
   uint64_t backlog_bytes(LogIndex from, LogIndex last);
   // Releases the callbacks of writes that will never be durable.
@@ -69,8 +79,7 @@ class LogHandle final : private LaneClient {
 
  private:
   struct Release {
-    LogIndex compactable;
-    LogIndex replicated;
+    LogNeeds needs;
     LogView terms;
     ConfigurationHistory configurations;
   };
@@ -84,8 +93,9 @@ class LogHandle final : private LaneClient {
   void notify(Event event);
   void log_persisted(uint64_t sequence) override;
   void log_failed(Status status) override;
-  LogIndex compactable() override { return in_lane_.release.compactable; }
-  LogIndex replicated() override { return in_lane_.release.replicated; }
+  LogIndex compactable() override { return in_lane_.release.needs.compactable; }
+  LogIndex replicated() override { return in_lane_.release.needs.replicated; }
+  LogIndex replay_after() override { return in_lane_.release.needs.replay_after; }
   SnapshotMeta compact(LogIndex index) override;
   void make_durable() override;
 
@@ -96,8 +106,8 @@ class LogHandle final : private LaneClient {
   std::optional<RestoredState> restored_;
   LogUser* user_ = nullptr;
   uint64_t user_serial_ = 0;
-  LogIndex compactable_;  // as last released
-  LogIndex replicated_;
+  LogNeeds needs_;  // as last released
+  LogIndex start_of_newest_;
   uint64_t reserved_bytes_ = 0;
   uint64_t backlog_bytes_ = 0;
   std::map<uint64_t, std::function<void()>> waiters_;

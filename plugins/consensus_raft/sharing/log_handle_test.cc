@@ -82,6 +82,7 @@ TEST_F(LogHandleTest, AStalledWriterLoopCountsAsAHungLog) {
 
 TEST_F(LogHandleTest, CompactsOnlyWhatWasReleasedAndStoresItsTerm) {
   LogView view;
+  EXPECT_FALSE(log_->release({LogIndex(0), LogIndex(0), LogIndex(UINT64_MAX)}, view, {}));
   for (uint64_t index = 1; index <= 24; ++index) {
     const Effects effects = entries(index, index, 1, 10'000);
     view.append(effects.append.front());
@@ -90,7 +91,7 @@ TEST_F(LogHandleTest, CompactsOnlyWhatWasReleasedAndStoresItsTerm) {
   }
   EXPECT_TRUE(user_.is_pinned);
   EXPECT_EQ(user_.compacted, LogIndex(0));
-  EXPECT_TRUE(log_->release(LogIndex(9), LogIndex(9), view, {}));
+  EXPECT_TRUE(log_->release({LogIndex(9), LogIndex(9), LogIndex(UINT64_MAX)}, view, {}));
   round_trip();
   EXPECT_GT(user_.compacted, LogIndex(0));
   EXPECT_LE(user_.compacted, LogIndex(9));

@@ -23,6 +23,7 @@ struct Client final : public LaneClient {
   bool failed = false;
   LogIndex durable;
   LogIndex on_followers;
+  LogIndex replayed_after{UINT64_MAX};
   uint32_t asked_durable = 0;
   uint64_t asked_compactable = 0;
   SnapshotMeta compacted;
@@ -33,6 +34,7 @@ struct Client final : public LaneClient {
     return durable;
   }
   LogIndex replicated() override { return on_followers; }
+  LogIndex replay_after() override { return replayed_after; }
   SnapshotMeta compact(LogIndex index) override {
     compacted.position = {Term(1), index};
     return compacted;

@@ -9,11 +9,12 @@
 
 #include "grey/consensus.h"
 #include "grey/glue/plugin.h"
+#include "grey/state_size.h"
 #include "testing/test_engine.h"
 
 namespace grey::raft::testing {
 
-class TestMachine final : public StateMachine {
+class TestMachine final : public StateMachine, private StateSize {
  public:
   TestMachine(Loop* loop, TestEngine* engine) : loop_(loop), engine_(engine) {}
 
@@ -31,6 +32,11 @@ class TestMachine final : public StateMachine {
     }
   }
 
+  void* extension(const char* interface_id) noexcept override {
+    const bool has_it =
+        std::string_view(interface_id) == StateSize::kInterfaceId && engine_->state_bytes != 0;
+    return has_it ? static_cast<StateSize*>(this) : nullptr;
+  }
   AppliedState applied() noexcept override { return engine_->now.applied; }
 
   Status apply(const CommittedEntry* entries, uint32_t count, Completion* later) noexcept override {
@@ -92,6 +98,7 @@ class TestMachine final : public StateMachine {
   }
 
  private:
+  uint64_t state_bytes() noexcept override { return engine_->state_bytes; }
   bool is_busy() {
     if (engine_->busy == 0) return false;
     --engine_->busy;

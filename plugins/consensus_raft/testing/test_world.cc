@@ -231,6 +231,7 @@ void TestHost::identity(Identity* out) noexcept {
   Identity identity{};
   identity.number = joined ? number_ : 0;
   identity.boot_nonce = boot_nonce_;
+  identity.level = static_cast<uint32_t>(integer("level", 0));
   node_ids[number_].copy(identity.node_id, sizeof(identity.node_id) - 1);
   fill_struct(out, identity);
 }
