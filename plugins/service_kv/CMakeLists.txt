@@ -6,6 +6,7 @@ endif()
 
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 find_package(OpenSSL 3.0 REQUIRED)
+find_package(zstd REQUIRED)
 
 # Each element lists the modules that form one translation unit in a unity build.
 set(batches "layout,runtime,shard" "request" "txn,txn/combine,lease,watch,access"
@@ -26,7 +27,8 @@ foreach(batch IN LISTS batches)
 endforeach()
 
 grey_add_plugin(service_kv ENTRY plugin.cc SOURCES ${sources}
-  LIBRARIES Boost::json OpenSSL::Crypto grey::backup grey::cipher grey::common grey::credentials)
+  LIBRARIES Boost::json OpenSSL::Crypto grey::backup grey::cipher grey::common grey::credentials
+            $<IF:$<TARGET_EXISTS:zstd::libzstd_shared>,zstd::libzstd_shared,zstd::libzstd_static>)
 set_target_properties(service_kv_objects PROPERTIES UNITY_BUILD_MODE GROUP)
 
 if(NOT GREY_BUILD_TESTS)

@@ -2,6 +2,8 @@
 """The cluster settings snapshot_rate and concurrent_moves."""
 from __future__ import annotations
 
+import os
+
 from access_fixture import PATIENCE_S, AccessCluster
 from harness import ClusterTest, main, wait_until
 from members_test import as_documented
@@ -45,7 +47,7 @@ class MoveSettings(ClusterTest):
         first.served(None, "PATCH", SETTINGS, {"concurrent_moves": 2})
         third.kill()
         for number in range(400):  # 25 minutes at the configured rate
-            cluster.put(f"key-{number}", "v" * 250_000)
+            cluster.put(f"key-{number}", os.urandom(250_000))
         third.start()
         wait_until(third.has_started, PATIENCE_S, "the restart")
 

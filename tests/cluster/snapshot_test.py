@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """A node that was away until the log it needs was gone is filled by snapshots while writes go on,
 also when it or a leader is killed in the middle."""
+import base64
 import hashlib
+import os
 import threading
 import time
 
@@ -53,7 +55,7 @@ class Snapshots(ClusterTest):
             with nodes[lane % len(nodes)].client() as client:
                 for number in range(begin + lane, begin + count, 8):
                     key = f"big/{{{tags[number % SHARDS]}}}/{number:07d}"
-                    value = f"{number:08d}" * (VALUE // 8)
+                    value = base64.b64encode(os.urandom(VALUE * 3 // 4))  # hardly compressible
                     if client.put(key, value).status != 200:
                         failures.append(key)
 

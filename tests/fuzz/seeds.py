@@ -86,6 +86,12 @@ def service_inputs() -> list[bytes]:
     return [change_set, token_body, read, page, table, area, steps, result, record, sweep, timer, value]
 
 
+def compressed_snapshot_chunk() -> bytes:
+    """Without its checksum. The zstd frame has one block, which repeats a byte 200 times."""
+    frame = struct.pack("<IBB", 0xFD2FB528, 0x20, 200) + (200 << 3 | 3).to_bytes(3, "little") + b"x"
+    return struct.pack("<BI", 2, 200) + frame
+
+
 def fact_inputs() -> list[bytes]:
     """A traffic and a health reply (docs/formats/service-messages.md)."""
     head, one = struct.pack("<3Q", 1, 2, 3), struct.pack("<I", 1)
@@ -150,7 +156,7 @@ def inputs(target: str) -> list[bytes]:
     if target == "lua":
         return lua_inputs()
     if target == "service_message":
-        return service_inputs() + fact_inputs()
+        return service_inputs() + fact_inputs() + [compressed_snapshot_chunk()]
     if target == "resp":
         return resp_inputs()
     return [path.read_bytes() for pattern in FILES.get(target, []) for path in sorted(TREE.glob(pattern))]

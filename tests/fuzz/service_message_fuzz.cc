@@ -31,6 +31,7 @@
 #include "shard/session_names.h"
 #include "shard/session_table.h"
 #include "shard/snapshot.h"
+#include "shard/snapshot_compression.h"
 #include "shard/split_command.h"
 #include "shard/txn_table.h"
 #include "shard/value_record.h"
@@ -109,6 +110,14 @@ void decode_stored(ByteView input) {
   std::vector<ScanItem> items;
   if (decode_snapshot_chunk(input, &items).ok()) {
     for (const ScanItem& item : items) touch(item.value);
+  }
+  // With a valid checksum, so that the fuzzer reaches the zstd frame.
+  std::string chunk = string_of(input);
+  WireWriter(&chunk).number(crc32c(input));
+  Buffer plain;
+  if (decompress_snapshot_chunk(view_of(chunk), &plain).ok()) {
+    if (plain.size() != plain_snapshot_chunk_bytes(view_of(chunk))) std::abort();
+    (void)decode_snapshot_chunk(plain.view(), &items);
   }
   ScanPage page;
   (void)decode_scan_page(input, &page);

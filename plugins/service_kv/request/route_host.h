@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "grey/host.h"
 #include "layout/topology.h"
 #include "request/fetch_queue.h"
 #include "request/large_values.h"
@@ -23,6 +24,7 @@ class TxnShared;
 
 class RouteHost {
  public:
+  virtual Host* host() = 0;
   virtual Loop* loop() = 0;
   virtual Storage* storage() = 0;
   virtual CorruptionMarks* corruption_marks() = 0;

@@ -89,7 +89,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   // The group as it lives here, or null.
   ShardReplica* replica(uint32_t group);
   Loop* own_loop() { return loop_; }  // any thread
-  Host* host() { return shared_->host; }
+  Host* host() override { return shared_->host; }
   Storage* storage_engine() { return shared_->storage; }
   std::string access_rules() const { return shared_->access_rules(); }
   uint64_t max_key_bytes() const { return shared_->max_key_bytes; }

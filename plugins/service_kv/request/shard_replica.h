@@ -139,6 +139,8 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   void machine_timed(ShardTime soonest) noexcept override { keeper_->timed(soonest); }
   bool may_send_snapshot() noexcept override { return health_.may_send_snapshot(); }
   bool prepare_install() noexcept override { return health_.prepare_install(); }
+  uint32_t feature_level() noexcept override { return host_->topology().control->cluster.level; }
+  Workers* workers() noexcept override { return host_->host()->workers(); }
   void machine_installed() noexcept override {
     health_.installed();
     unsealed_at_ns_ = 0;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "grey/loop.h"
 #include "grey/status.h"
 #include "shard/fence.h"
 #include "shard/shard_clock.h"
@@ -33,6 +34,9 @@ class MachineObserver {
   // False postpones the snapshot; the group asks again.
   virtual bool may_send_snapshot() noexcept { return true; }
   virtual bool prepare_install() noexcept { return true; }
+  // For the compression of snapshots only: what is applied must not depend on the level.
+  virtual uint32_t feature_level() noexcept { return 1; }
+  virtual Workers* workers() noexcept { return nullptr; }
   virtual void machine_installed() noexcept {}  // a snapshot has replaced the data
   // Locks or decisions were added, released or loaded.
   virtual void machine_txns_changed() noexcept {}

@@ -7,21 +7,28 @@
 #include "grey/glue/bytes.h"
 #include "grey/glue/crc32c.h"
 #include "grey/glue/mark.h"
+#include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
 #include "grey/glue/wire.h"
 #include "shard/data_fault.h"
 #include "shard/engine_backlog.h"
+#include "shard/snapshot_compression.h"
 #include "shard/state_machine.h"
 
 namespace grey::kv {
 namespace {
 
 constexpr uint32_t kItemsPerChunk = 1 << 16;
+constexpr uint64_t kLeastCompressedBytes = 512;  // less is not worth a task on a worker
 
 class Reader final : public Implements<SnapshotReader>, private ScanDone {
  public:
   Reader(Loop* loop, Ref<StorageView> view, MachineObserver* observer)
-      : loop_(loop), view_(std::move(view)), observer_(observer) {}
+      : loop_(loop),
+        view_(std::move(view)),
+        observer_(observer),
+        compressors_(observer->feature_level() >= kCompressedSnapshotLevel ? observer->workers()
+                                                                           : nullptr) {}
 
   AppliedState state() noexcept override {
     AppliedState state{};
@@ -50,25 +57,41 @@ class Reader final : public Implements<SnapshotReader>, private ScanDone {
  private:
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
     const auto self = Ref<Reader>::adopt(this);
-    SnapshotChunkDone* done = done_;
-    BufferRef bytes{nullptr, 0, nullptr};
     if (!status.ok()) {
       if (is_data_fault(status)) observer_->machine_failed(status);
-      done->chunk(status, &bytes, false);
-      return;
+      return deliver(status, Buffer(), false);
     }
     const Buffer chunk = encode_snapshot_chunk(items, count);
     if (count != 0) {
       next_ = string_of(items[count - 1].key);
       next_.push_back('\0');
     }
-    bytes = chunk.ref();
-    done->chunk(ok_status(), &bytes, !more);
+    if (!compressors_ || chunk.size() < kLeastCompressedBytes || !compress_later(chunk, !more)) {
+      deliver(ok_status(), chunk, !more);
+    }
+  }
+
+  // False if the workers' queue is full.
+  bool compress_later(const Buffer& plain, bool last) {
+    const bool taken = submit(compressors_, [this, plain, last] {
+      post(loop_, [this, chunk = compress_snapshot_chunk(plain), last] {
+        const auto self = Ref<Reader>::adopt(this);
+        deliver(ok_status(), chunk, last);
+      });
+    });
+    if (taken) retain();
+    return taken;
+  }
+
+  void deliver(Status status, const Buffer& chunk, bool last) {
+    const BufferRef bytes = chunk.ref();
+    done_->chunk(status, &bytes, last);
   }
 
   Loop* loop_;
   Ref<StorageView> view_;
   MachineObserver* observer_;
+  Workers* const compressors_;  // null: chunks stay plain
   std::string next_;
   SnapshotChunkDone* done_ = nullptr;
 };
@@ -78,10 +101,11 @@ constexpr size_t kProgressHeaderBytes = 8 + 4;
 
 class Writer final : public Implements<SnapshotWriter>, private Completion {
  public:
-  // `yields_to` may be null.
-  Writer(Loop* loop, Ref<StorageImport> import, AppliedState state, KvMachine* machine,
-         Storage* yields_to)
+  // `workers` and `yields_to` may be null.
+  Writer(Loop* loop, Workers* workers, Ref<StorageImport> import, AppliedState state,
+         KvMachine* machine, Storage* yields_to)
       : loop_(loop),
+        workers_(workers),
         import_(std::move(import)),
         state_(state),
         machine_(machine),
@@ -100,38 +124,24 @@ class Writer final : public Implements<SnapshotWriter>, private Completion {
   }
 
   void write(ByteView chunk, uint32_t checksum, Completion* done) noexcept override {
-    if (yield_until_ns_ == 0)
-      yield_until_ns_ = loop_->now_ns() + chunk.size * 1'000'000'000 / kBacklogCopyRate;
+    begin(done, false);
+    if (yield_until_ns_ == 0) {
+      yield_until_ns_ =
+          loop_->now_ns() + plain_snapshot_chunk_bytes(chunk) * 1'000'000'000 / kBacklogCopyRate;
+    }
     if (yields_to_ && loop_->now_ns() < yield_until_ns_ && has_compaction_backlog(yields_to_)) {
       GREY_MARK("snapshot: an import yields to compactions");
-      begin(done, false);
       return post_result(make_status(StatusCode::busy));
     }
     yield_until_ns_ = 0;
-    Status status = decode_snapshot_chunk(chunk, &items_);
-    std::string_view last = last_key_;
-    bool any = any_;
-    for (const ScanItem& item : items_) {
-      if (!status.ok()) break;
-      if (any && text_of(item.key) <= last) {
-        status = make_status(StatusCode::corruption, "a snapshot's keys are not in order");
-      }
-      last = text_of(item.key);
-      any = true;
-    }
-    next_ = {offset_ + chunk.size, checksum, 0, view_of(last)};
-    begin(done, false);
-    if (!status.ok() || items_.empty()) {
-      post_result(status);
-      return;
-    }
-    note_.clear();
-    WireWriter note(&note_);
-    note.number<uint64_t>(next_.offset);
-    note.number<uint32_t>(checksum);
-    note.raw(next_.cursor);
-    import_->submit_add(loop_, items_.data(), static_cast<uint32_t>(items_.size()),
-                        {note_.data(), note_.size()}, this);
+    next_ = {offset_ + chunk.size, checksum, 0, {}};
+    if (!is_compressed_snapshot_chunk(chunk)) return add(chunk);
+    if (!workers_) return post_result(make_status(StatusCode::unsupported, "no worker threads"));
+    const bool taken = submit(workers_, [this, chunk] {
+      const Status status = decompress_snapshot_chunk(chunk, &plain_);
+      post(loop_, [this, status] { status.ok() ? add(plain_.view()) : complete(status); });
+    });
+    if (!taken) post_result(make_status(StatusCode::busy));
   }
 
   void commit(Completion* done) noexcept override {
@@ -155,6 +165,28 @@ class Writer final : public Implements<SnapshotWriter>, private Completion {
     committing_ = committing;
     retain();  // until complete()
   }
+  void add(ByteView plain) {
+    Status status = decode_snapshot_chunk(plain, &items_);
+    std::string_view last = last_key_;
+    bool any = any_;
+    for (const ScanItem& item : items_) {
+      if (!status.ok()) break;
+      if (any && text_of(item.key) <= last) {
+        status = make_status(StatusCode::corruption, "a snapshot's keys are not in order");
+      }
+      last = text_of(item.key);
+      any = true;
+    }
+    next_.cursor = view_of(last);
+    if (!status.ok() || items_.empty()) return post_result(status);
+    note_.clear();
+    WireWriter note(&note_);
+    note.number<uint64_t>(next_.offset);
+    note.number<uint32_t>(next_.checksum);
+    note.raw(next_.cursor);
+    import_->submit_add(loop_, items_.data(), static_cast<uint32_t>(items_.size()),
+                        {note_.data(), note_.size()}, this);
+  }
   void post_result(Status status) {
     posted_.status = status;
     loop_->post(&posted_);
@@ -171,16 +203,19 @@ class Writer final : public Implements<SnapshotWriter>, private Completion {
     if (committing_ && status.ok()) machine_->installed(state_);
     if (!committing_ && status.ok()) take_over();
     items_.clear();
+    plain_ = {};
     done_->complete(status);
   }
 
   Loop* loop_;
+  Workers* const workers_;
   Ref<StorageImport> import_;
   const AppliedState state_;
   KvMachine* machine_;
   Storage* const yields_to_;
   uint64_t yield_until_ns_ = 0;  // of the chunk that waits
   Posted posted_{this};
+  Buffer plain_;  // of a compressed chunk
   std::vector<ScanItem> items_;
   SnapshotProgress next_{};    // of the chunk that is being written
   std::vector<uint8_t> note_;  // the same, as the import keeps it
@@ -204,13 +239,15 @@ Status open_snapshot_reader(Loop* loop, Storage* storage, uint32_t partition,
   return status;
 }
 
-Status open_snapshot_writer(Loop* loop, Storage* storage, uint32_t partition, AppliedState state,
-                            ByteView label, KvMachine* machine, bool yields, SnapshotWriter** out) {
+Status open_snapshot_writer(Loop* loop, Workers* workers, Storage* storage, uint32_t partition,
+                            AppliedState state, ByteView label, KvMachine* machine, bool yields,
+                            SnapshotWriter** out) {
   StorageImport* import = nullptr;
   const Status status = storage->begin_import(partition, state.index, state.term, label, &import);
   if (!status.ok()) return status;
   Storage* engine = yields ? storage : nullptr;
-  *out = make_ref<Writer>(loop, Ref<StorageImport>::adopt(import), state, machine, engine).detach();
+  *out = make_ref<Writer>(loop, workers, Ref<StorageImport>::adopt(import), state, machine, engine)
+             .detach();
   return status;
 }
 

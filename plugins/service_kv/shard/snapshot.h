@@ -8,6 +8,7 @@
 
 #include "grey/consensus.h"
 #include "grey/glue/bytes.h"
+#include "grey/loop.h"
 #include "grey/storage.h"
 
 namespace grey::kv {
@@ -20,9 +21,11 @@ inline constexpr uint8_t kSnapshotChunkVersion = 1;
 // `out` gets one reference. On the partition's loop, as all calls of reader and writer.
 Status open_snapshot_reader(Loop* loop, Storage* storage, uint32_t partition,
                             MachineObserver* observer, SnapshotReader** out);
-// If it `yields`, the writer slows down while the engine has a compaction backlog.
-Status open_snapshot_writer(Loop* loop, Storage* storage, uint32_t partition, AppliedState state,
-                            ByteView label, KvMachine* machine, bool yields, SnapshotWriter** out);
+// If it `yields`, the writer slows down while the engine has a compaction backlog. Without
+// `workers`, it refuses compressed chunks.
+Status open_snapshot_writer(Loop* loop, Workers* workers, Storage* storage, uint32_t partition,
+                            AppliedState state, ByteView label, KvMachine* machine, bool yields,
+                            SnapshotWriter** out);
 
 Buffer encode_snapshot_chunk(const ScanItem* items, uint32_t count);
 // Items borrow from `chunk`. `corruption` when it is not what encode_snapshot_chunk made;

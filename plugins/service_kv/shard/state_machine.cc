@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "grey/storage_sizes.h"
 #include "layout/revision_floor.h"
 #include "shard/command_handlers.h"
 #include "shard/data_fault.h"
@@ -341,6 +342,16 @@ void KvMachine::make_durable(Completion* done) noexcept {
   engine_.storage()->submit_flush(engine_.loop(), done);
 }
 
+void* KvMachine::extension(const char* interface_id) noexcept {
+  const bool is_size = std::string_view(interface_id) == StateSize::kInterfaceId;
+  return is_size ? static_cast<StateSize*>(this) : nullptr;
+}
+
+uint64_t KvMachine::state_bytes() noexcept {
+  const auto sizes = query_interface<StorageSizes>(engine_.storage());
+  return sizes ? sizes->partition_bytes(engine_.partition()) : 0;
+}
+
 Status KvMachine::open_snapshot(SnapshotReader** out) noexcept {
   if (!observer_->may_send_snapshot()) return make_status(StatusCode::busy);
   return open_snapshot_reader(engine_.loop(), engine_.storage(), engine_.partition(), observer_,
@@ -352,8 +363,9 @@ Status KvMachine::begin_install(AppliedState state, ByteView label, SnapshotWrit
     return make_status(StatusCode::busy);
   }
   // The last attempt may have been too slow for the sender's log, so the next does not yield.
-  const Status status = open_snapshot_writer(engine_.loop(), engine_.storage(), engine_.partition(),
-                                             state, label, this, !has_unfinished_install_, out);
+  const Status status =
+      open_snapshot_writer(engine_.loop(), observer_->workers(), engine_.storage(),
+                           engine_.partition(), state, label, this, !has_unfinished_install_, out);
   if (status.ok()) has_unfinished_install_ = true;
   return status;
 }

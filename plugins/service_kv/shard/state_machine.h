@@ -11,6 +11,7 @@
 #include "grey/consensus.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
+#include "grey/state_size.h"
 #include "grey/storage.h"
 #include "shard/applied_clock.h"
 #include "shard/applied_journal.h"
@@ -43,11 +44,12 @@ class WriteProposal : public Proposal {
 
 // Divides entries into batches and runs their handlers (command_handlers.h).
 // All calls on the group's loop. Everything passed in outlives it.
-class KvMachine final : public StateMachine, private BatchOwner {
+class KvMachine final : public StateMachine, private StateSize, private BatchOwner {
  public:
   KvMachine(Loop* loop, Storage* storage, uint32_t partition, AppliedState applied,
             MachineObserver* observer);
 
+  void* extension(const char* interface_id) noexcept override;
   AppliedState applied() noexcept override { return applied_; }
   Status apply(const CommittedEntry* entries, uint32_t count, Completion* later) noexcept override;
   uint64_t durable_index() noexcept override;
@@ -145,6 +147,7 @@ class KvMachine final : public StateMachine, private BatchOwner {
   void txns_loaded(Status status);
   void history_loaded(uint64_t revision, Status status, ByteView value);
 
+  uint64_t state_bytes() noexcept override;
   void batch_fetched() override { resume(proceed()); }
   void batch_ended(Status status) override { resume(status.ok() ? finish_batch() : status); }
   void batch_cancelled() override;
