@@ -21,6 +21,8 @@ grey_add_plugin(storage_rocksdb ENTRY plugin.cc
           encryption/encrypted_writer.cc encryption/file_cipher.cc encryption/file_header.cc
           encryption/file_inventory.cc encryption/live_manifest.cc encryption/rocks_encryption.cc
           rocks_flush_marker.cc rocks_open_check.cc rocks_slowdown.cc
+          rocks_flushed_keys.cc rocks_garbage_survey.cc rocks_merge_choice.cc rocks_table_samples.cc
+          rocks_verify_runs.cc
   LIBRARIES grey::common OpenSSL::Crypto PkgConfig::XXHASH
             $<IF:$<TARGET_EXISTS:RocksDB::rocksdb-shared>,RocksDB::rocksdb-shared,RocksDB::rocksdb>)
 
@@ -33,6 +35,9 @@ grey_add_test(storage_rocksdb_test
           rocks_scan_test.cc rocks_space_test.cc rocks_compactor_test.cc rocks_cold_gets_test.cc
           rocks_key_counts_test.cc rocks_large_blocks_test.cc rocks_scan_batches_test.cc
           rocks_flush_test.cc rocks_open_check_test.cc rocks_options_test.cc rocks_slowdown_test.cc
+  LIBRARIES storage_rocksdb_objects grey::testkit)
+grey_add_test(storage_rocksdb_background_test
+  SOURCES rocks_background_test.cc
   LIBRARIES storage_rocksdb_objects grey::testkit)
 grey_add_test(storage_rocksdb_corruption_test
   SOURCES rocks_corruption_test.cc

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "rocks_merge_choice.h"
 #include "rocks_table_rewriter.h"
 
 namespace grey::rocks {
@@ -99,6 +100,7 @@ void Compactor::run(uint64_t block_cache_bytes) {
     const auto began = Clock::now();
     drop_unused_data();
     drop_tombstones();
+    merge_tombstones();
     partition_next_table();
     merge_small_tables();
     pause = std::max<Clock::duration>(Clock::now() - began, kShortestCompactorPause);
@@ -132,8 +134,10 @@ void Compactor::find_unpartitioned_tables(uint64_t block_cache_bytes) {
 // one that fails stops all writes.
 bool Compactor::has_space() const {
   const rocksdb::Options& options = engine_->options();
+  uint64_t stored = 0;
+  engine_->db()->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &stored);
   return TableRewriter(engine_->db()).free_bytes() >
-         8 * options.target_file_size_base + options.write_buffer_size;
+         std::min(2 * stored, 8 * options.target_file_size_base) + options.write_buffer_size;
 }
 
 // Dropping a partition deletes its tables, except while a view is open, and except for those that
@@ -169,6 +173,20 @@ void Compactor::drop_tombstones() {
       // RocksDB itself drops the tombstones that reach the last level.
       if (!compact(slice, rocksdb::BottommostLevelCompaction::kSkip)) return;
     }
+  }
+}
+
+// RocksSpace frees the deleted values, but a tombstone can go only in the last level.
+void Compactor::merge_tombstones() {
+  const uint64_t version = engine_->table_list_version();
+  if (version == merged_version_ || engine_->has_views() || !has_space()) return;
+  rocksdb::ColumnFamilyMetaData all;
+  engine_->db()->GetColumnFamilyMetaData(&all);
+  const Merge merge = merge_for_tombstones(all, engine_->base_level());
+  if (merge.tables.empty()) {
+    merged_version_ = version;
+  } else {
+    rewrite(merge.tables, merge.output_level, engine_->options().target_file_size_base);
   }
 }
 
@@ -219,11 +237,13 @@ void Compactor::merge_small_tables() {
 }
 
 // RocksDB refuses tables that are being compacted, and an input that exceeds the free space.
-bool Compactor::rewrite(const std::vector<std::string>& tables, int level) {
+bool Compactor::rewrite(const std::vector<std::string>& tables, int level,
+                        uint64_t max_table_bytes) {
   const auto permit = engine_->quarantine().permit_compaction();
   if (!permit || !has_space()) return false;
   rocksdb::CompactionOptions options;
   options.compression = rocksdb::kDisableCompressionOption;  // as configured for the level
+  options.output_file_size_limit = max_table_bytes;
   const rocksdb::Status status = engine_->db()->CompactFiles(options, tables, level);
   engine_->quarantine().report(status);
   return status.ok();

@@ -2,6 +2,7 @@
 //
 // - What is left of dropped and replaced partitions, which would take disk space indefinitely.
 // - Ranges whose deleted keys slow scans down (TombstoneTracker).
+// - Tables whose tombstones take much space, after many small keys were deleted.
 // - Tables of earlier releases, whose index and filter are read whole, if they crowd the cache.
 // - Runs of small tables, which ascending keys leave behind, if there are too many to keep open.
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_COMPACTOR_H_
@@ -35,10 +36,12 @@ class Compactor {
   bool has_space() const;
   void drop_unused_data();
   void drop_tombstones();
+  void merge_tombstones();
   bool compact(const KeyRange& keys, rocksdb::BottommostLevelCompaction last_level);
   void partition_next_table();
   void merge_small_tables();
-  bool rewrite(const std::vector<std::string>& tables, int level);
+  bool rewrite(const std::vector<std::string>& tables, int level,
+               uint64_t max_table_bytes = UINT64_MAX);
 
   RocksEngine* engine_;
   std::mutex mutex_;
@@ -48,6 +51,7 @@ class Compactor {
 
   // Used by the thread only.
   bool has_unused_data_ = false;
+  uint64_t merged_version_ = 0;  // of the table list, when no tombstones were worth a merge
   std::vector<std::string> unpartitioned_;  // file names, the next one last
   std::string unmergeable_count_;           // of tables in the last level when none could be merged
 };

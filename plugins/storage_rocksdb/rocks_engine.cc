@@ -71,6 +71,7 @@ Status RocksEngine::open(const std::string& path, const rocksdb::Options& option
   }
   options_ = options;
   flush_marker_.reset(db());
+  flushed_sequence_ = db_->GetLatestSequenceNumber();
   quarantine_.start();
   table_folder_ = path + kTableFolder;
   std::error_code fault;

@@ -21,6 +21,7 @@
 #include "grey/common/striped_mutex.h"
 #include "grey/storage.h"
 #include "rocks_flush_marker.h"
+#include "rocks_flushed_keys.h"
 #include "rocks_keys.h"
 #include "rocks_lookup.h"
 #include "rocks_quarantine.h"
@@ -125,6 +126,14 @@ class RocksEngine {
   // The outcome of a read of `keys` for which RocksDB returned `status`.
   Status read_status(const rocksdb::Status& status, const KeyRange& keys);
 
+  // Every write up to this sequence number is in a table.
+  uint64_t flushed_sequence() const { return flushed_sequence_; }
+  // Changes whenever the list of tables may have changed.
+  uint64_t table_list_version() const;
+  // The level into which level 0 is merged.
+  int base_level() const;
+
+  FlushedKeys& flushed_keys() { return *flushed_keys_; }
   KeyLookup& lookup() { return lookup_; }
   TombstoneTracker& tombstones() { return tombstones_; }
   Quarantine& quarantine() { return quarantine_; }
@@ -174,6 +183,8 @@ class RocksEngine {
   std::atomic<uint64_t> flushes_begun_{0};
   uint64_t last_successful_flush_ = 0;  // its value of `flushes_begun_`; under `flush_mutex_`
   FlushMarker flush_marker_;            // under `flush_mutex_`
+  std::atomic<uint64_t> flushed_sequence_{0};
+  const std::shared_ptr<FlushedKeys> flushed_keys_ = std::make_shared<FlushedKeys>();
   std::atomic<uint64_t> views_{0};
   static constexpr uint64_t kNoNotice = UINT64_MAX;
   std::atomic<uint64_t> unused_since_{0};  // a sequence number; see take_unused_notice()

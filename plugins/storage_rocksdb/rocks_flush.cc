@@ -33,10 +33,12 @@ Status RocksEngine::flush_now() {
   options.wait = true;
   options.allow_write_stall = true;
   const uint64_t tombstones = tombstones_written_;
+  const uint64_t sequence = db_->GetLatestSequenceNumber();
   const rocksdb::Status status = db_->Flush(options);
   if (!status.ok()) return to_status(status);
   flush_marker_.advance(db());
   last_successful_flush_ = number;
+  flushed_sequence_ = sequence;
   tombstones_flushed_ = tombstones;
   std::lock_guard lock(mutex_);
   for (const auto& [partition, index] : reached) {

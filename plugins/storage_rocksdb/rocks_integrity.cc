@@ -18,6 +18,8 @@ rocksdb::Status RocksEngine::open_database(const std::string& path,
   options.env->GetChildren(path, &names).PermitUncheckedError();  // a new database has no directory
   const auto is_table = [](const std::string& name) { return name.ends_with(".sst"); };
   rocksdb::Options opening = quarantine_.attach(options);
+  opening.table_properties_collector_factories.push_back(flushed_keys_);
+  opening.listeners.push_back(flushed_keys_);
   // These tables are never evicted, so leave half of the cache for later ones.
   if (std::ranges::count_if(names, is_table) <= options.max_open_files / 2) {
     opening.max_open_files = -1;

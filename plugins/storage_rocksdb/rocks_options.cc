@@ -22,6 +22,7 @@
 #include "rocks_page_cache.h"
 #include "rocks_partitioner.h"
 #include "rocks_table_rewriter.h"
+#include "rocks_table_samples.h"
 
 namespace grey::rocks {
 namespace {
@@ -110,6 +111,9 @@ void size_for_machine(ConfigView* config, rocksdb::Options* options) {
   // Each open table has a mapping, and Linux allows a process 65,530 by default.
   const auto tables = static_cast<int64_t>(memory_share(config, {1 << 20, 4096, 32'768}));
   options->max_open_files = most_open_tables(config->integer("max_open_files", tables));
+  // Each flush appends to the MANIFEST. A new one lists every table, and must be far below the
+  // limit.
+  options->max_manifest_file_size = static_cast<uint64_t>(tables) * (2 << 10);
 }
 
 // A compaction over masked blocks reads fewer records than its tables declare, which RocksDB 8.6
@@ -160,6 +164,9 @@ rocksdb::Options make_options(ConfigView* config) {
   options.allow_fallocate = false;
   options.sst_file_manager = make_file_manager(options.env);
   TableRewriter::configure(&options);
+  options.table_properties_collector_factories.push_back(make_table_sampler());
+  // With a compaction filter, the default rewrites even unchanged tables every 30 days.
+  options.periodic_compaction_seconds = 0;
   options.level_compaction_dynamic_level_bytes = true;
   options.target_file_size_base = 64ull << 20;
   // Each partition that is taken in or dropped ends with a flush, so while replicas move there are

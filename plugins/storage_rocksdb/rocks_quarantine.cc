@@ -111,31 +111,58 @@ bool Quarantine::report(const rocksdb::Status& status) {
 }
 
 Status Quarantine::verify(uint32_t partition) {
+  std::vector<Table> tables;
+  Status result = list_tables_of(partition, &tables);
+  for (const Table& table : tables) {
+    const Status status = verify_table(table);
+    if (status.ok()) continue;
+    if (status.code != StatusCode::failed) return status;
+    result = status;
+  }
+  return is_corrupt(partition) ? to_status(rocksdb::Status::Corruption()) : result;
+}
+
+Status Quarantine::verify_step(uint32_t partition, uint64_t run, uint64_t* bytes_read) {
+  *bytes_read = 0;
+  std::vector<Table> tables;
+  Status status = list_tables_of(partition, &tables);
+  if (!status.ok()) return status;
+  if (const Table* table = runs_.next_table(run, partition, tables)) {
+    *bytes_read = table->size;
+    status = verify_table(*table);
+    if (status.ok()) runs_.checked(run, *table);
+    if (status.code != StatusCode::failed) return status;
+  }
+  return is_corrupt(partition) ? to_status(rocksdb::Status::Corruption()) : status;
+}
+
+// Those that may hold its data or its records.
+Status Quarantine::list_tables_of(uint32_t partition, std::vector<Table>* tables) {
   PartitionEntry entry;
   if (!engine_->find(partition, &entry)) {
     return make_status(StatusCode::not_found, "no such partition");
   }
   const KeyRange keys = generation_range(partition, entry.position.generation);
-  std::vector<Table> tables;
-  engine_->db()->GetLiveFilesMetaData(&tables);
-  Status result = ok_status();
-  for (const Table& table : tables) {
-    if (cancelled_) return make_status(StatusCode::cancelled);
-    if (!key_range_of(table).overlaps(keys) && !includes_records(key_range_of(table))) continue;
-    const TableCheck check = check_table(engine_->options().env, table);
-    if (check.status.ok()) {
-      if (!active_) continue;
-      const std::lock_guard working(work_mutex_);
-      release(table.relative_filename);
-      continue;
-    }
-    if (!running_ || is_inconclusive(check)) return to_status(check.status);
-    const std::lock_guard working(work_mutex_);
-    if (!handle_failed_check(table, check)) {
-      result = make_status(StatusCode::failed, "a table with corrupt metadata awaits its rewrite");
-    }
+  engine_->db()->GetLiveFilesMetaData(tables);
+  std::erase_if(*tables, [&](const Table& table) {
+    return !key_range_of(table).overlaps(keys) && !includes_records(key_range_of(table));
+  });
+  return ok_status();
+}
+
+// Also ok for a corrupt table, once is_corrupt() reports the partitions that it affects.
+Status Quarantine::verify_table(const Table& table) {
+  if (cancelled_) return make_status(StatusCode::cancelled);
+  const TableCheck check = check_table(engine_->options().env, table);
+  if (check.status.ok() && !active_) return ok_status();
+  if (!check.status.ok() && (!running_ || is_inconclusive(check))) return to_status(check.status);
+  const std::lock_guard working(work_mutex_);
+  if (check.status.ok()) {
+    release(table.relative_filename);
+  } else if (!handle_failed_check(table, check)) {
+    return make_status(StatusCode::failed, "a table with corrupt metadata awaits its rewrite");
   }
-  return is_corrupt(partition) ? to_status(rocksdb::Status::Corruption()) : result;
+  return ok_status();
 }
 
 bool Quarantine::is_corrupt(uint32_t partition) {

@@ -20,6 +20,7 @@
 
 #include "grey/status.h"
 #include "rocks_table_check.h"
+#include "rocks_verify_runs.h"
 
 namespace grey::rocks {
 
@@ -43,6 +44,8 @@ class Quarantine {
   // See StorageIntegrity. verify() blocks.
   Status verify(uint32_t partition);
   bool is_corrupt(uint32_t partition);
+  // See StorageVerifyRuns. Blocking.
+  Status verify_step(uint32_t partition, uint64_t run, uint64_t* bytes_read);
   // Makes current and later calls of verify() return `cancelled`.
   void cancel_verification() { cancelled_ = true; }
   // The same for the partition's unfinished import.
@@ -78,6 +81,8 @@ class Quarantine {
   };
 
   void run();
+  Status list_tables_of(uint32_t partition, std::vector<Table>* tables);
+  Status verify_table(const Table& table);
   bool has_lost(const KeyRange& keys) const;
   bool holds_live_data() const;
   std::optional<Table> find_table(const std::string& name) const;
@@ -100,6 +105,7 @@ class Quarantine {
   std::atomic<bool> active_{false};  // some table is suspected or quarantined
   std::atomic<bool> running_{false};
   std::atomic<bool> cancelled_{false};
+  VerifyRuns runs_;
 
   std::mutex work_mutex_;  // held during disk I/O; taken before mutex_
   std::map<std::string, Faults> tables_;

@@ -49,6 +49,18 @@ void RocksEngine::statistics(StorageStatistics* out) {
   out->pending_compaction_bytes = property("rocksdb.estimate-pending-compaction-bytes");
 }
 
+uint64_t RocksEngine::table_list_version() const {
+  uint64_t version = 0;
+  db_->GetIntProperty(rocksdb::DB::Properties::kCurrentSuperVersionNumber, &version);
+  return version;
+}
+
+int RocksEngine::base_level() const {
+  uint64_t level = 0;
+  const bool known = db_->GetIntProperty(rocksdb::DB::Properties::kBaseLevel, &level);
+  return known ? static_cast<int>(level) : options_.num_levels - 1;
+}
+
 uint64_t RocksEngine::partition_bytes(uint32_t partition) {
   PartitionEntry entry;
   if (!find(partition, &entry)) return 0;

@@ -136,7 +136,7 @@ class Scan {
       rocksdb::ReadOptions options;
       options.snapshot = snapshot;
       options.fill_cache = false;
-      options.readahead_size = engine->quarantine().is_masking() ? 0 : request_.max_bytes;
+      options.readahead_size = read_ahead_bytes(engine);
       cursor = std::make_unique<Cursor>(engine, options, lower_, upper_, request_.reverse != 0);
       cursor->made_at_ns = now_ns;
     }
@@ -154,6 +154,13 @@ class Scan {
   }
 
  private:
+  // RocksDB reads ahead in the index and the data of each table, also beyond the partition's end.
+  uint64_t read_ahead_bytes(RocksEngine* engine) const {
+    constexpr uint64_t kPartitionDivisor = 16;
+    if (engine->quarantine().is_masking()) return 0;
+    return std::min(request_.max_bytes, engine->partition_bytes(partition_) / kPartitionDivisor);
+  }
+
   static ScanPage replaced(StatusCode code) {
     ScanPage page;
     page.status = make_status(code, "the partition was replaced during the scan");

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "rocks_merge_choice.h"
 #include "rocks_pace.h"
 
 namespace grey::rocks {
@@ -18,40 +19,14 @@ constexpr uint64_t kRewriteMarginBytes = 4 << 20;  // for the manifest, and for 
 // A table is rewritten if garbage is at least 1/N of it.
 constexpr uint64_t kGarbageDivisorWhenLow = 32;
 constexpr uint64_t kGarbageDivisor = 4;
-
-using TableList = std::vector<rocksdb::SstFileMetaData>;
+constexpr uint64_t kSurveyedBytesPerCheck = 16 << 20;
+// Level 0 is merged within itself while the next level is at least N times as large.
+constexpr uint64_t kLevelZeroDivisor = 8;
 
 TableList level_zero_tables(rocksdb::DB* db) {
   rocksdb::ColumnFamilyMetaData all;
   db->GetColumnFamilyMetaData(&all);
   return all.levels.front().files;
-}
-
-// RocksDB orders level 0 by sequence number, and the number of an imported table can lie within
-// those of a memtable. Merging such tables would break the order.
-bool interleaves(const rocksdb::SstFileMetaData& table, const TableList& level) {
-  return std::any_of(level.begin(), level.end(), [&](const auto& other) {
-    return &other != &table && other.smallest_seqno <= table.largest_seqno &&
-           table.smallest_seqno <= other.largest_seqno;
-  });
-}
-
-// The longest run of adjacent tables that can be merged into one of at most `max_bytes`.
-std::vector<std::string> longest_mergeable_run(const TableList& level, uint64_t flushed_sequence,
-                                               uint64_t max_bytes) {
-  std::vector<std::string> longest;
-  for (auto first = level.begin(); first != level.end(); ++first) {
-    std::vector<std::string> run;
-    uint64_t bytes = 0;
-    for (auto table = first; table != level.end(); ++table) {
-      bytes += table->size;
-      if (bytes > max_bytes || table->largest_seqno > flushed_sequence) break;
-      if (interleaves(*table, level)) break;
-      run.push_back(table->name);
-    }
-    if (run.size() > longest.size()) longest = std::move(run);
-  }
-  return longest;
 }
 
 }  // namespace
@@ -92,7 +67,10 @@ void RocksSpace::run() {
   while (running_) {
     rewriter.limit_compactions();
     if (space_is_low() && SteadyClock::now() >= next_pass_) collect_garbage(rewriter);
+    merge_recent_tables(rewriter);
     merge_small_tables(rewriter);
+    survey_.advance(kSurveyedBytesPerCheck);
+    if (SteadyClock::now() >= next_rewrite_) collect_wasteful_tables();
     std::unique_lock lock(mutex_);
     stopped_.wait_for(lock, kSpaceCheckInterval, [this] { return !running_; });
   }
@@ -134,6 +112,44 @@ bool RocksSpace::collect_table(const rocksdb::LiveFileMetaData& table) {
   if (*garbage <= table.size / kGarbageDivisor && !space_is_low()) return false;
   if (table.size - *garbage + kRewriteMarginBytes > rewriter.free_bytes()) return false;
   return rewriter.rewrite({table.name}, table.level).ok() && !rewriter.blocked_by_view();
+}
+
+// Works for at most half of the time. The estimate is rough, so the whole table must fit on the
+// disk with room to spare; collect_garbage() takes over when space is low.
+void RocksSpace::collect_wasteful_tables() {
+  const auto began = SteadyClock::now();
+  for (const rocksdb::LiveFileMetaData& table : survey_.wasteful_tables()) {
+    if (!running_ || SteadyClock::now() - began >= kSpaceCheckInterval) break;
+    std::vector<KeyRange> unreadable;
+    const auto permit = engine_->quarantine().permit_rewrite(table, &unreadable);
+    const TableRewriter rewriter(engine_->db(), std::move(unreadable));
+    if (rewriter.blocked_by_view()) break;
+    if (!permit || 2 * table.size + kRewriteMarginBytes > rewriter.free_bytes()) continue;
+    // RocksDB refuses a table that is being compacted, or has moved since the survey.
+    engine_->quarantine().report(rewriter.rewrite({table.name}, table.level));
+  }
+  const auto ended = SteadyClock::now();
+  next_rewrite_ = ended + (ended - began);
+}
+
+// RocksDB merges level 0 by its number of tables, however small they are. Each of them spans the
+// position records and the shards that were written, so that would rewrite most of the next level.
+void RocksSpace::merge_recent_tables(const TableRewriter& rewriter) {
+  rocksdb::DB* db = engine_->db();
+  const uint64_t version = engine_->table_list_version();
+  if (version == merged_version_) return;
+  const auto permit = engine_->quarantine().permit_compaction();
+  if (!permit) return;
+  merged_version_ = version;
+  const uint64_t sequence = engine_->flushed_sequence();
+  rocksdb::ColumnFamilyMetaData all;
+  db->GetColumnFamilyMetaData(&all);
+  const TableList& level = all.levels.front().files;
+  const uint64_t next_bytes = all.levels[static_cast<size_t>(engine_->base_level())].size;
+  if (level.size() < kTablesToMerge / 2) return;
+  if (all.levels.front().size > next_bytes / kLevelZeroDivisor) return;
+  const auto run = newest_mergeable_run(level, sequence, rewriter.free_bytes() / 2);
+  if (run.size() > 1) engine_->quarantine().report(rewriter.rewrite(run, 0));
 }
 
 // While its compaction is postponed, level 0 would grow until RocksDB stalls writes and deletes.

@@ -9,6 +9,7 @@
 #include "grey/storage_integrity.h"
 #include "grey/storage_sizes.h"
 #include "grey/storage_throttle.h"
+#include "grey/storage_verify_runs.h"
 #include "rocks_cold_gets.h"
 #include "rocks_compactor.h"
 #include "rocks_engine.h"
@@ -95,6 +96,22 @@ class RocksStorage final : public PluginBase {
     RocksEngine* engine_;
   };
 
+  class Runs final : public InterfaceOf<StorageVerifyRuns> {
+   public:
+    Runs(Object* owner, Host* host, RocksEngine* engine)
+        : InterfaceOf(owner), host_(host), engine_(engine) {}
+    void submit_verify_step(Loop* loop, uint32_t partition, uint64_t run, uint64_t* bytes_read,
+                            Completion* done) noexcept override {
+      run_on_worker(host_->workers(), loop, done, [engine = engine_, partition, run, bytes_read] {
+        return engine->quarantine().verify_step(partition, run, bytes_read);
+      });
+    }
+
+   private:
+    Host* host_;
+    RocksEngine* engine_;
+  };
+
   struct Throttle final : InterfaceOf<StorageThrottle> {
     using InterfaceOf::InterfaceOf;
     uint32_t admit_large_write(uint64_t bytes, uint64_t now_ns) noexcept override {
@@ -119,6 +136,7 @@ class RocksStorage final : public PluginBase {
   Sizes sizes_;
   RocksKeyCounts key_counts_{this, &engine_};
   Integrity integrity_{this, host(), &engine_};
+  Runs runs_{this, host(), &engine_};
   RocksSpace space_{this, &engine_};
   Compactor compactor_{&engine_};
   RocksEncryption encryption_{this, &engine_};

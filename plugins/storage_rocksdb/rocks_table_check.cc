@@ -14,16 +14,6 @@ namespace {
 
 constexpr size_t kCheckReadAheadBytes = 256 << 10;
 
-rocksdb::Options options_for_check(rocksdb::Env* env) {
-  rocksdb::BlockBasedTableOptions format;
-  format.no_block_cache = true;
-  format.max_auto_readahead_size = 0;
-  rocksdb::Options options;
-  options.env = env;
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(format));
-  return options;
-}
-
 // VerifyChecksum skips filter partitions, but opening a table with a cache reads all of them.
 rocksdb::Status check_filter_partitions(rocksdb::Env* env, const std::string& path) {
   rocksdb::BlockBasedTableOptions format;
@@ -67,6 +57,16 @@ void locate_bad_blocks(rocksdb::SstFileReader& reader, BlockMask& mask,
 }
 
 }  // namespace
+
+rocksdb::Options options_for_check(rocksdb::Env* env) {
+  rocksdb::BlockBasedTableOptions format;
+  format.no_block_cache = true;
+  format.max_auto_readahead_size = 0;
+  rocksdb::Options options;
+  options.env = env;
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(format));
+  return options;
+}
 
 bool is_read_fault(const rocksdb::Status& status) {
   return status.IsCorruption() || (status.IsIOError() && !status.IsNoSpace());

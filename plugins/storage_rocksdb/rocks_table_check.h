@@ -4,6 +4,7 @@
 
 #include <rocksdb/env.h>
 #include <rocksdb/metadata.h>
+#include <rocksdb/options.h>
 
 #include <string>
 #include <vector>
@@ -24,6 +25,9 @@ struct TableCheck {
   BlockSet bad_blocks;  // data blocks only
   std::vector<KeyRange> lost;
 };
+
+// For an SstFileReader that uses neither the block cache nor read-ahead.
+rocksdb::Options options_for_check(rocksdb::Env* env);
 
 // Whether stored bytes are wrong or unreadable, as opposed to a shortage of resources.
 bool is_read_fault(const rocksdb::Status& status);

@@ -104,18 +104,33 @@ bool TableRewriter::blocked_by_view() const {
          property(rocksdb::DB::Properties::kOldestSnapshotSequence) < latest;
 }
 
-bool TableRewriter::is_obsolete(const rocksdb::Slice& key, const rocksdb::Slice& value) const {
-  if (key.empty() || key[0] != kDataTag) return false;
+// Incomplete for a key that must not be looked up.
+rocksdb::Status TableRewriter::get_durable(const rocksdb::Slice& key, bool fill_cache,
+                                           rocksdb::PinnableSlice* value) const {
   const auto includes_key = [&](const KeyRange& keys) {
     return key.compare(keys.from) >= 0 && key.compare(keys.to) < 0;
   };
-  if (std::any_of(unreadable_.begin(), unreadable_.end(), includes_key)) return false;
+  if (key.empty() || key[0] != kDataTag || std::ranges::any_of(unreadable_, includes_key)) {
+    return rocksdb::Status::Incomplete();
+  }
   rocksdb::ReadOptions options;
   // A crash loses the memtables, and the log is then replayed onto the values that they hid.
   options.read_tier = rocksdb::kPersistedTier;
+  options.fill_cache = fill_cache;
+  return db_->Get(options, db_->DefaultColumnFamily(), key, value);
+}
+
+bool TableRewriter::is_obsolete(const rocksdb::Slice& key, const rocksdb::Slice& value) const {
   rocksdb::PinnableSlice current;
-  const rocksdb::Status status = db_->Get(options, db_->DefaultColumnFamily(), key, &current);
+  const rocksdb::Status status = get_durable(key, true, &current);
   return status.IsNotFound() || (status.ok() && current != value);
+}
+
+std::optional<uint64_t> TableRewriter::durable_entry_bytes(const rocksdb::Slice& key) const {
+  rocksdb::PinnableSlice current;
+  const rocksdb::Status status = get_durable(key, false, &current);
+  if (status.IsNotFound()) return 0;
+  return status.ok() ? std::optional(key.size() + current.size()) : std::nullopt;
 }
 
 std::optional<uint64_t> TableRewriter::garbage_bytes(const rocksdb::SstFileMetaData& table) const {

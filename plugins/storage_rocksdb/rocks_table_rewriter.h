@@ -39,8 +39,12 @@ class TableRewriter {
 
   // Whether a durable delete or overwrite hides this value. False if that cannot be determined.
   bool is_obsolete(const rocksdb::Slice& key, const rocksdb::Slice& value) const;
+  // The size of the key and its durable value; 0 if it has none. Empty if that is unknown.
+  std::optional<uint64_t> durable_entry_bytes(const rocksdb::Slice& key) const;
 
  private:
+  rocksdb::Status get_durable(const rocksdb::Slice& key, bool fill_cache,
+                              rocksdb::PinnableSlice* value) const;
   uint64_t property(const std::string& name) const;
 
   rocksdb::DB* db_;
