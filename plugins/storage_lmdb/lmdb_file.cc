@@ -409,11 +409,20 @@ void LmdbFile::release_free_pages() {
     code = now.code() != 0 ? now.code() : punch_free_pages(now.txn(), &pinned);
   }
   note_figures();
-  if (advanced && code == 0 && !pinned) released_at_commit_ = commits_.load();
+  if (advanced && code == 0 && !pinned) {
+    released_at_commit_ = commits_.load();
+    peak_bytes_ = used_bytes_.load();
+  }
   if (code != EOPNOTSUPP) return;
   supports_holes_ = false;
   log_line(host_, LogLevel::warning, "the file system cannot punch holes in ", path_,
            ", so deleting keys frees no disk space; enlarge the disk");
+}
+
+bool LmdbFile::has_shrunk() const {
+  const uint64_t used = used_bytes_;
+  const uint64_t peak = std::min(peak_bytes_.load(), used + free_bytes_);
+  return supports_holes_ && peak >= used + std::max<uint64_t>(used / 4, 4 << 20);
 }
 
 // A write that was cut short is told as an error of the disk.
@@ -477,6 +486,7 @@ void LmdbFile::note_figures() {
   // A free page that has become a hole needs disk space again.
   const uint64_t allocated = allocated_bytes(env_);
   free_bytes_ = std::min(free_pages * page_bytes_, allocated - std::min(allocated, used));
+  peak_bytes_ = std::clamp(peak_bytes_.load(), used, used + free_bytes_);
 }
 
 FileFigures LmdbFile::figures() const {

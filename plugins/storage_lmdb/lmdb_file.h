@@ -111,6 +111,9 @@ class LmdbFile {
   uint64_t writable_bytes() const;
   // Returns the free pages to the file system, where it supports holes. Blocking.
   void release_free_pages();
+  // Whether the data has shrunk by a fifth since the last release. Overwrites free pages too, but
+  // the next commits use those again.
+  bool has_shrunk() const;
   FileFigures figures() const;  // as of the last commit
   uint64_t page_bytes() const { return page_bytes_; }
   const std::string& path() const { return path_; }  // of the data file
@@ -163,6 +166,8 @@ class LmdbFile {
   // release_free_pages() has nothing to do until commits_ differs from this.
   std::atomic<uint64_t> released_at_commit_{UINT64_MAX};
   std::atomic<bool> supports_holes_{true};
+  // The highest used_bytes_ since the last release; at first, the file's size on disk.
+  std::atomic<uint64_t> peak_bytes_{UINT64_MAX};
 
   std::atomic<uint64_t> used_bytes_{0}, free_bytes_{0}, entries_{0}, leaf_pages_{0};
   std::atomic<uint64_t> free_page_bytes_{0};  // unlike free_bytes_, includes holes

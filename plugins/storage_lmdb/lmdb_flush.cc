@@ -11,6 +11,8 @@ constexpr uint64_t kClearedAtOnce = 10'000;  // entries a transaction: writers w
 constexpr uint64_t kSmallestBufferBytes = 4 << 20;
 constexpr uint64_t kSmallestTableCost = 1 << 20;
 constexpr uint64_t kDeleteReserveBytes = 64 << 20;
+// Free pages are released after so long without a flush. Frequent flushes use them again.
+constexpr std::chrono::seconds kReleaseDelay{3};
 
 int put_table(WriteTxn& txn, uint32_t space, const MemTable& table) {
   int code = 0;
@@ -79,12 +81,16 @@ void LmdbEngine::run() {
   while (!stopping) {
     const auto asked = [this] { return stopping_ || !waiting_.empty(); };
     const auto full = [this] { return waiting_bytes() >= buffer_bytes_; };
+    const auto has_work = [&] { return asked() || full() || reclaim_wanted_ || !garbage_.empty(); };
+    bool release_is_due = false;
     const bool again = !last_flush_.ok();
     if (again) {
       // A full disk is tried now and then.
       wake_.wait_for(lock, std::chrono::seconds(1), asked);
+    } else if (file_.has_shrunk()) {
+      release_is_due = !wake_.wait_for(lock, kReleaseDelay, has_work);
     } else {
-      wake_.wait(lock, [&] { return asked() || full() || reclaim_wanted_ || !garbage_.empty(); });
+      wake_.wait(lock, has_work);
     }
     stopping = stopping_;
     const bool reclaiming = std::exchange(reclaim_wanted_, false);
@@ -97,7 +103,7 @@ void LmdbEngine::run() {
       if (const Status cleared = clear_garbage(); !cleared.ok()) status = cleared;
     }
     const bool sound = status.ok() || status.code == StatusCode::no_space;
-    if (reclaiming && sound && !stopping) file_.release_free_pages();
+    if ((reclaiming || release_is_due) && sound && !stopping) file_.release_free_pages();
     fit_buffer_to_disk();
     lock.lock();
     last_flush_ = status;
