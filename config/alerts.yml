@@ -256,6 +256,16 @@ groups:
           summary: "A node started from an old copy of its data directory"
           runbook: "docs/runbook.md#greydatarolledback"
 
+      - alert: GreyVerifyOverdue
+        # One node that knows of a recent success is enough.
+        expr: min by (job) (grey_kv_verify_overdue) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "No comparison has found all replicas equal for twice verify_period"
+          runbook: "docs/runbook.md#greyverifyoverdue"
+
       - alert: GreyBackupMissing
         # max_over_time remembers a backup while the node that took it is down.
         expr: |

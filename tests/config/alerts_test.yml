@@ -508,6 +508,27 @@ tests:
               summary: "No backup has completed in two days"
               runbook: "docs/runbook.md#greybackupmissing"
 
+  - interval: 1m
+    name: a comparison is overdue for all nodes of one cluster, and for one cut-off node of another
+    input_series:
+      - series: grey_kv_verify_overdue{instance="a", job="overdue"}
+        values: 1x70
+      - series: grey_kv_verify_overdue{instance="a", job="cut-off"}
+        values: 1x70
+      - series: grey_kv_verify_overdue{instance="b", job="cut-off"}
+        values: 0x70
+    alert_rule_test:
+      - eval_time: 59m
+        alertname: GreyVerifyOverdue
+        exp_alerts: []
+      - eval_time: 62m
+        alertname: GreyVerifyOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, job: overdue}
+            exp_annotations:
+              summary: "No comparison has found all replicas equal for twice verify_period"
+              runbook: "docs/runbook.md#greyverifyoverdue"
+
   - interval: 15s
     name: a repository is overdue for most nodes of one cluster, and for one cut-off node of another
     input_series:

@@ -3,6 +3,7 @@
 #define GREY_SERVICE_KV_INSPECTION_H_
 
 #include <cstdint>
+#include <cstring>
 #include <vector>
 
 #include "backup/view_digest.h"
@@ -20,6 +21,21 @@ enum class InspectionStep : uint8_t {
   clear = 5,    // the replica agrees with the others: withdraw an earlier report
   outvote = 6,  // as `report`, and the others are a majority: yield leadership
 };
+
+// The fences of one run share their first half, so that a replica can tell which files the run has
+// read. With a coordinator of an earlier release, each shard counts as a run.
+inline FenceId fence_of_run(uint64_t run, uint64_t random) {
+  FenceId fence;
+  const uint64_t halves[] = {run, random};
+  std::memcpy(fence.data(), halves, sizeof(halves));
+  return fence;
+}
+
+inline uint64_t run_of(const FenceId& fence) {
+  uint64_t run = 0;
+  std::memcpy(&run, fence.data(), sizeof(run));
+  return run;
+}
 
 struct InspectionRequest {
   uint64_t id = 0;

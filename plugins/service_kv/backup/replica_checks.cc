@@ -14,14 +14,9 @@ namespace {
 constexpr uint64_t kScheduleNs = 1'000'000'000;
 constexpr uint64_t kControlScrubNs = 1'000'000'000;
 
-// The job shares the verification, which a later one may supersede.
-Async<> run_verification(std::shared_ptr<Verification> verification) {
-  co_await verification->run();
-}
-
-Async<> run_inspector(RouterShared* shared, uint32_t group,
+Async<> run_inspector(RouterShared* shared, uint32_t group, uint64_t run,
                       std::function<Async<>(ReplicaInspector*)> check) {
-  ReplicaInspector inspector(shared, group);
+  ReplicaInspector inspector(shared, group, run);
   co_await check(&inspector);
 }
 
@@ -32,7 +27,7 @@ ReplicaChecks::ReplicaChecks(RouterShared* shared, FrozenViews* views, uint64_t 
       shared_(shared),
       host_(shared->host),
       views_(views),
-      period_ms_(period_ns / 1'000'000) {
+      schedule_(&scope_, shared, views, period_ns) {
   shared->save_replica = [this](uint32_t group) {
     post(scope_.loop(),
          [this, group] { scope_.spawn(with_inspector(group, &ReplicaInspector::save)); });
@@ -46,47 +41,24 @@ void ReplicaChecks::set_topology(const std::shared_ptr<const Topology>& topology
   const bool first = topology_ == nullptr;
   topology_ = topology;
   if (!first) return;
-  slot_ = slot();
+  scope_.spawn(schedule_.run());
   scope_.every(kScheduleNs, [this] {
     scrub_suspects();
     demote_outvoted();
-    if (std::exchange(slot_, slot()) != slot() && is_first()) begin(VerifyTrigger::schedule);
   });
 }
 
-// By the clock on the wall, so that restarts do not put it off for ever.
-uint64_t ReplicaChecks::slot() const {
-  return period_ms_ == 0 ? 0 : host_->clock()->wall_ms() / period_ms_;
-}
-
-// Of those nodes that this one sees, the first does it for all.
-bool ReplicaChecks::is_first() const {
-  for (uint32_t node = 1; node < topology_->own_number; ++node) {
-    if (shared_->routers[0]->linked_to(node)) return false;
-  }
-  return true;
-}
-
-bool ReplicaChecks::begin(VerifyTrigger trigger) {
+bool ReplicaChecks::begin() {
   if (!topology_ || scope_.stopping()) return false;
-  if (latest_ && !latest_->over()) {
-    if (trigger == VerifyTrigger::schedule || latest_->trigger() == trigger) return true;
-    latest_->end();
-  }
-  latest_ = std::make_shared<Verification>(&scope_, shared_, views_, trigger);
-  scope_.spawn(run_verification(latest_));
+  schedule_.request();
   return true;
-}
-
-std::string ReplicaChecks::json() const {
-  return latest_ ? latest_->json() : R"({"state":"never"})";
 }
 
 // `check` runs on the group's loop.
-Async<> ReplicaChecks::with_inspector(uint32_t group, Check check) {
+Async<> ReplicaChecks::with_inspector(uint32_t group, Check check, uint64_t run) {
   if (scope_.stopping()) co_return;
   Router* home = shared_->routers[shared_->consensus->loop_of(group)].get();
-  const auto start = [&] { return run_inspector(shared_, group, check); };
+  const auto start = [&] { return run_inspector(shared_, group, run, check); };
   co_await in_scope(scope_.loop(), home->calls(), start);
 }
 
@@ -96,24 +68,27 @@ Async<> ReplicaChecks::inspect(uint32_t from, InspectionRequest request) {
   Inspection response = no_view();
   if (topology_ && request.group < topology_->groups()) {
     // The control group is not compared. It is small, so each node checks its own replica too.
-    if (scope_.now_ns() >= scrub_control_at_ns_) {
+    // It goes first, because it shares files with the shard.
+    const uint64_t run = run_of(request.fence);
+    if (run != 0 && run != control_run_ && scope_.now_ns() >= scrub_control_at_ns_) {
       scrub_control_at_ns_ = scope_.now_ns() + kControlScrubNs;
-      scope_.spawn(scrub(kControlGroup));
+      control_run_ = run;
+      co_await scrub(kControlGroup, run);
     }
     const auto check = [&](ReplicaInspector* inspector) {
       return inspector->inspect(request.step, views_->find(request.group, request.fence),
                                 &response);
     };
-    co_await with_inspector(request.group, check);
+    co_await with_inspector(request.group, check, run);
   }
   shared_->rpc->send(from, encode_view_digest_reply(request.id, response));
 }
 
-Async<> ReplicaChecks::scrub(uint32_t group) {
+Async<> ReplicaChecks::scrub(uint32_t group, uint64_t run) {
   if (group >= topology_->groups() || topology_->map.is_gone(group)) co_return;
   if (!scrubbing_.insert(group).second) co_return;
   const Check check = &ReplicaInspector::scrub;
-  co_await with_inspector(group, check);
+  co_await with_inspector(group, check, run);
   scrubbing_.erase(group);
 }
 
@@ -141,6 +116,8 @@ void ReplicaChecks::listen(PeerRpc* rpc) {
     scope_.spawn(inspect(message.from, request));
     return true;
   });
+  rpc->listen(MessageType::verify_progress,
+              [this](const PeerMessage& message) { return schedule_.receive(message.bytes); });
   rpc->listen(MessageType::refill, [this](const PeerMessage&) {
     // Earlier releases send this without having checked the majority's checksums.
     log_line(host_, LogLevel::warning,

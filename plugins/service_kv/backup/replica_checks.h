@@ -11,7 +11,7 @@
 #include "backup/frozen_views.h"
 #include "backup/replica_inspector.h"
 #include "backup/scrub_schedule.h"
-#include "backup/verification.h"
+#include "backup/verify_schedule.h"
 #include "runtime/component.h"
 
 namespace grey::kv {
@@ -25,33 +25,30 @@ class ReplicaChecks final : public JobComponent {
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
   // Begins a comparison, unless one is under way; a request supersedes a scheduled run. False: this
   // node does not serve yet.
-  bool begin(VerifyTrigger trigger = VerifyTrigger::request);
+  bool begin();
   // The latest one that this node made, see Verification::json().
-  std::string json() const;
+  std::string json() const { return schedule_.json(); }
 
   void listen(PeerRpc* rpc) override;
 
  private:
   using Check = std::function<Async<>(ReplicaInspector*)>;
 
-  Async<> with_inspector(uint32_t group, Check check);
+  Async<> with_inspector(uint32_t group, Check check, uint64_t run = 0);
   Async<> inspect(uint32_t from, InspectionRequest request);
-  Async<> scrub(uint32_t group);
+  Async<> scrub(uint32_t group, uint64_t run = 0);
   void scrub_suspects();
   void demote_outvoted();
-  uint64_t slot() const;
-  bool is_first() const;
 
   RouterShared* shared_;
   Host* host_;
   FrozenViews* views_;
-  const uint64_t period_ms_;
   std::shared_ptr<const Topology> topology_;
-  std::shared_ptr<Verification> latest_;
-  uint64_t slot_ = 0;  // of the schedule, that is over
+  VerifySchedule schedule_;
   ScrubSchedule scrubs_;
   std::set<uint32_t> scrubbing_;  // groups
   uint64_t scrub_control_at_ns_ = 0;
+  uint64_t control_run_ = 0;  // that has last checked the control group
 };
 
 }  // namespace grey::kv

@@ -9,6 +9,8 @@
 namespace grey::kv {
 namespace {
 
+constexpr uint64_t kCheckedByteNs = 15;  // 64 MiB/s, like the digest
+
 void add_membership(const ShardReplica& local, Inspection* out) {
   Group* group = local.group();
   GroupStatus status{};
@@ -27,9 +29,10 @@ void add_membership(const ShardReplica& local, Inspection* out) {
 
 }  // namespace
 
-ReplicaInspector::ReplicaInspector(RouterShared* shared, uint32_t group)
+ReplicaInspector::ReplicaInspector(RouterShared* shared, uint32_t group, uint64_t run)
     : shared_(shared),
       group_(group),
+      run_(run),
       router_(shared->routers[shared->consensus->loop_of(group)].get()),
       replica_(router_->replica(group)),
       generation_(replica_ ? replica_->health().generation() : 0),
@@ -123,17 +126,42 @@ Async<> ReplicaInspector::yield_leadership() {
   co_return;
 }
 
+Async<Status> ReplicaInspector::check_in_steps(StorageVerifyRuns* runs) {
+  Scope* scope = router_->calls();
+  while (same_replica() && !scope->stopping()) {
+    const uint64_t began_ns = scope->now_ns();
+    uint64_t bytes = 0;
+    Awaited<Status> checked;
+    runs->submit_verify_step(router_->own_loop(), group_, run_, &bytes,
+                             completion(checked.callback()));
+    const Status status = co_await checked;
+    if (!status.ok() || bytes == 0) co_return status;
+    co_await scope->sleep_until(began_ns + bytes * kCheckedByteNs);
+  }
+  co_return make_status(StatusCode::busy);
+}
+
 // Checks the whole engine if it cannot check one partition.
-Async<ViewPageStatus> ReplicaInspector::check_engine() {
-  ErrorText error = empty_error_text();
+Async<Status> ReplicaInspector::check_at_once(ErrorText* error) {
   Awaited<Status> checked;
   Completion* done = completion(checked.callback());
   if (integrity_) {
     integrity_->submit_verify_partition(router_->own_loop(), group_, done);
   } else {
-    shared_->storage->submit_verify(router_->own_loop(), &error, done);
+    shared_->storage->submit_verify(router_->own_loop(), error, done);
   }
-  const Status status = co_await checked;
+  co_return co_await checked;
+}
+
+Async<ViewPageStatus> ReplicaInspector::check_engine() {
+  ErrorText error = empty_error_text();
+  const auto runs = query_interface<StorageVerifyRuns>(shared_->storage);
+  Status status = ok_status();
+  if (integrity_ && runs && run_ != 0) {
+    status = co_await check_in_steps(runs.get());
+  } else {
+    status = co_await check_at_once(&error);
+  }
   if (!same_replica()) co_return ViewPageStatus::missing;
   if (status.ok()) co_return ViewPageStatus::ok;
   if (integrity_ || !is_data_fault(status)) co_return failed(status);

@@ -4,6 +4,7 @@
 
 #include "backup/inspection.h"
 #include "grey/storage_integrity.h"
+#include "grey/storage_verify_runs.h"
 #include "request/router.h"
 
 namespace grey::kv {
@@ -11,7 +12,8 @@ namespace grey::kv {
 // On the group's loop. Call one of the public methods. Reads end early when the router stops.
 class ReplicaInspector {
  public:
-  ReplicaInspector(RouterShared* shared, uint32_t group);
+  // Within a `run` other than 0, the engine checks each file once, at a limited rate.
+  ReplicaInspector(RouterShared* shared, uint32_t group, uint64_t run);
 
   // `view` is that of the request's fence, or null.
   Async<> inspect(InspectionStep step, const FencedView* view, Inspection* result);
@@ -25,12 +27,15 @@ class ReplicaInspector {
   bool same_replica() const;
   Async<ViewPageStatus> run_step(InspectionStep step, Inspection* result);
   Async<ViewPageStatus> check_engine();
+  Async<Status> check_in_steps(StorageVerifyRuns* runs);
+  Async<Status> check_at_once(ErrorText* error);
   Async<ViewPageStatus> take_digest(Ref<StorageView> view, ViewDigest* out);
   Async<bool> replace();
   ViewPageStatus failed(Status status);
 
   RouterShared* shared_;
   const uint32_t group_;
+  const uint64_t run_;
   Router* router_;
   ShardReplica* replica_;
   const uint64_t generation_;

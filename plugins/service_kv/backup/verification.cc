@@ -21,8 +21,9 @@ constexpr uint64_t kFenceNs = 5'000'000'000;
 // A replica that has not come to the fence by then is behind, or cannot keep a view.
 constexpr uint64_t kBehindNs = 15'000'000'000;
 
-// For the digest of a whole shard: 38 GiB at the rate at which it is read.
-constexpr uint64_t kDigestNs = 600'000'000'000;
+// For the checksums and the digest of a whole shard: 38 GiB at the rate at which they are read.
+constexpr uint64_t kDigestNs = 1'200'000'000'000;
+constexpr char kSilentReplica[] = "unreachable, lagging, or unable to read its data";
 constexpr uint64_t kRenewViewsNs = 10'000'000'000;
 // A shard that moves or changes its leader during a comparison is compared again.
 constexpr uint32_t kMostFences = 4;
@@ -41,43 +42,85 @@ struct Verification::Step {
 };
 
 Verification::Verification(Scope* parent, RouterShared* shared, FrozenViews* views,
+                           VerifyLedger* ledger, const VerifyProgress& progress,
                            VerifyTrigger trigger)
     : scope_(parent),
       host_(shared->host),
       router_(shared->routers[0].get()),
       rpc_(shared->rpc),
       views_(views),
+      ledger_(ledger),
       trigger_(trigger),
-      started_ms_(host_->clock()->wall_ms()) {}
+      is_repeat_(progress.version != 0 && !progress.is_running),
+      run_(host_->random()->next()),
+      progress_(progress) {}
 
 bool Verification::reachable(uint32_t node) const {
   return node == topology().own_number || router_->linked_to(node);
 }
 
-Async<> Verification::run() {
+Async<> Verification::run(uint64_t delay_ns) {
+  if (delay_ns != 0) co_await scope_.sleep(delay_ns);
+  if (over()) co_return;
+  catch_up();
+  progress_.begin_run(topology().own_number, trigger_);
+  ledger_->merge(progress_);
+  ledger_->publish(topology());
   uint32_t fences = 0;  // proposed for group_
   while (next_slot_ != kSlots) {
     const uint32_t group = topology().map.group_of_slot(next_slot_);
-    const uint32_t end_slot = topology().map.slots(group).end;
+    const SlotRange slots = topology().map.slots(group);
     fences = std::exchange(group_, group) == group ? fences + 1 : 1;
+    if (skip_shard()) {
+      next_slot_ = slots.end;
+      continue;
+    }
     const std::optional<std::string> difference = co_await compare_shard(fences < kMostFences);
     if (over()) co_return;
     views_->lease_everywhere(fence_, 0, topology());
     if (difference) {
+      const uint32_t equal_before = equal_;
       record_shard(*difference);
-      next_slot_ = end_slot;
+      next_slot_ = slots.end;
+      if (equal_ != equal_before) progress_.found_equal(slots);
+      ledger_->merge(progress_);
     } else if (!co_await scope_.sleep(kCompareNs)) {
       co_return;
     }
   }
   log_line(host_, findings_.empty() ? LogLevel::info : LogLevel::warning,
            "replica verification finished: ", equal_, " of ", checked_, " shards match");
+  progress_.end_run(host_->clock()->wall_ms());
+  ledger_->merge(progress_);
+  ledger_->publish(topology());
   end();
+}
+
+// Another node may have continued the round while this one was down.
+void Verification::catch_up() {
+  const VerifyProgress& known = ledger_->progress();
+  if (known.round == progress_.round && known.started_ms == progress_.started_ms) progress_ = known;
+}
+
+// Counts the shard without reading it if the round has found it equal, or a repeat would fail.
+bool Verification::skip_shard() {
+  if (progress_.has_equal(topology().map.slots(group_))) {
+    ++equal_;
+  } else {
+    std::vector<uint32_t> down;
+    for (const ReplicaPlacement& replica : topology().placement(group_)) {
+      if (!reachable(replica.node_number)) down.push_back(replica.node_number);
+    }
+    if (!is_repeat_ || down.empty()) return false;
+    found(false, std::move(down), kSilentReplica);
+  }
+  ++checked_;
+  return true;
 }
 
 // Returns what was done about the replicas that differ, or nothing if it needs another fence.
 Async<std::optional<std::string>> Verification::compare_shard(bool may_repeat) {
-  fence_ = new_fence_id(host_->random());
+  fence_ = fence_of_run(run_, host_->random()->next());
   comparison_ = {};
   const InternalCall call{OperationKind::fence, group_, encode_fence({fence_, false}),
                           scope_.now_ns() + kFenceNs};
@@ -208,7 +251,7 @@ void Verification::record_shard(const std::string& difference) {
               : "corrupt: greyctl cluster status shows its rebuild; check the node's disk");
   }
   if (!verdict.silent.empty()) {
-    found(false, verdict.silent, "unreachable, lagging, or unable to read its data");
+    found(false, verdict.silent, kSilentReplica);
   }
   if (findings_.empty() || findings_.back().shard != shard()) ++equal_;
   ++checked_;
@@ -234,8 +277,10 @@ std::string Verification::json() const {
   }
   const ShardMap& map = topology().map;
   const uint32_t left = next_slot_ == kSlots ? 0 : map.shards() - map.index_of_slot(next_slot_);
-  return json::serialize(json::object{{"state", over() ? "done" : "running"},
-                                      {"started_at_ms", started_ms_},
+  // A requested run that a shutdown has ended continues after the restart.
+  const bool is_done = over() && (left == 0 || trigger_ == VerifyTrigger::schedule);
+  return json::serialize(json::object{{"state", is_done ? "done" : "running"},
+                                      {"started_at_ms", progress_.started_ms},
                                       {"shards",
                                        {{"total", checked_ + left},
                                         {"checked", checked_},

@@ -9,6 +9,7 @@
 
 #include "backup/frozen_views.h"
 #include "backup/shard_comparison.h"
+#include "backup/verify_ledger.h"
 #include "layout/placement.h"
 #include "layout/topology.h"
 #include "request/router.h"
@@ -16,16 +17,15 @@
 
 namespace grey::kv {
 
-// Only a run that an operator has requested replaces a readable replica.
-enum class VerifyTrigger { schedule, request };
-
 // On loop 0.
 class Verification {
  public:
-  Verification(Scope* parent, RouterShared* shared, FrozenViews* views, VerifyTrigger trigger);
+  // One run of the round that `progress` describes. It reports to `ledger`.
+  Verification(Scope* parent, RouterShared* shared, FrozenViews* views, VerifyLedger* ledger,
+               const VerifyProgress& progress, VerifyTrigger trigger);
 
   // A job of the parent scope.
-  Async<> run();
+  Async<> run(uint64_t delay_ns);
   // Ends it where it is.
   void end() { scope_.stop(); }
   VerifyTrigger trigger() const { return trigger_; }
@@ -48,6 +48,8 @@ class Verification {
   bool reachable(uint32_t node) const;
   uint32_t shard() const { return shard_of_group(group_); }
   bool has_split() const { return topology().map.has_ended(group_); }
+  void catch_up();
+  bool skip_shard();
   Async<std::optional<std::string>> compare_shard(bool may_repeat);
   Async<std::string> resolve_difference(ShardVerdict verdict);
   Async<size_t> run_step(InspectionStep kind, std::vector<uint32_t> nodes);
@@ -61,8 +63,11 @@ class Verification {
   Router* router_;
   PeerRpc* rpc_;
   FrozenViews* views_;
+  VerifyLedger* ledger_;
   const VerifyTrigger trigger_;
-  const uint64_t started_ms_;
+  const bool is_repeat_;  // an earlier run of the round has reached the last shard
+  const uint64_t run_;
+  VerifyProgress progress_;
   uint32_t next_slot_ = 0;  // the slots before it are checked
   uint32_t group_ = 0;      // that is looked at
   FenceId fence_{};

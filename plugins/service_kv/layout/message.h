@@ -33,6 +33,7 @@ enum class MessageType : uint8_t {
   refill = 45,
   departure_request = 46,
   departure_reply = 47,
+  verify_progress = 55,
   survey_request = 56,
   survey_reply = 57,
   stale_request = 70,
