@@ -114,6 +114,8 @@ WaitReason GroupRoute::propose(Operation* operation) {
   } else if (has_type(command.view(), CommandType::resolve) &&
              host_->topology().control->cluster.level >= kDeferredTtlLevel) {
     command = stamped_resolve(command, replica_.time_keeper()->running_stamp());
+  } else if (operation->kind == OperationKind::area) {
+    command = replica_.machine()->history().with_unused_areas(command, status().term);
   }
   operation->state = OperationState::proposed;
   operation->timeline.enter(Phase::replication, host_->loop()->now_ns());

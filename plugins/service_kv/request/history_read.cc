@@ -248,13 +248,14 @@ Status reply_with_page(RouteHost* host, const ShardReplica& replica, Operation* 
 Status serve_watch_start(RouteHost* host, ShardReplica* replica, Operation* operation) {
   WatchRead read;
   decode_watch_read(operation->payload.view(), &read);
-  const AppliedHistory& history = replica->machine()->history();
+  AppliedHistory& history = replica->machine()->history();
   if (!knows_history(replica)) return make_status(StatusCode::cancelled);
   WatchPage page{history_position(replica->machine()->position())};
   const HistoryTable& table = history.table();
   if (const Area* area = table.find(read.area)) page.own_area = area->complete_after;
   if (const Area* area = table.find("")) page.catch_all_area = area->complete_after;
-  page.areas_full = table.is_full();
+  page.areas_full = history.is_crowded(replica->status().term);
+  history.note_read(read.area, replica->status().term);
   return reply_with_page(host, *replica, operation, std::move(page));
 }
 
@@ -269,6 +270,8 @@ bool serve_watch_changes(RouteHost* host, ShardReplica* replica, Operation* oper
   const uint64_t now_ns = host->loop()->now_ns();
   if (poll.since_ns == 0) poll.since_ns = now_ns;
   if (read.wait_ms != 0) history.follow();
+  history.note_read(read.area, replica->status().term);
+  for (const PollPart& part : read.parts) history.note_read(part.area, replica->status().term);
   if (!read.parts.empty()) return serve_joint_poll(host, *replica, operation, read, done);
 
   const HistoryPosition applied = history_position(replica->machine()->position());
