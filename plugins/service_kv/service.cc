@@ -248,8 +248,7 @@ void KvPlugin::make_access_components() {
     const std::shared_ptr<const Policy> policy = access->active.get();
     return policy->rules().generation != 0 ? encode_access_rules(policy->rules()) : "";
   };
-  parts.add<AccessAdmin>(&shared_, &access->active, rule_sync_, store)
-      ->add_actions(actions_);
+  parts.add<AccessAdmin>(&shared_, access, rule_sync_, store)->add_actions(actions_);
   parts.add<AuditQuery>(host()->loop(0), rpc_.get(), access->audit)
       ->add_actions(actions_);
   add_lease_listing(&shared_, access, actions_);

@@ -14,6 +14,7 @@ namespace {
 
 constexpr uint64_t kRefreshNs = 1'500'000'000;  // for the members to load a change
 constexpr char kRulesStored = 1;
+constexpr size_t kAuditedNamesBytes = 400;
 
 bool requires_mtls(ConfigView* config) {
   const char* plaintext = config->text("security.tls.plaintext");
@@ -68,11 +69,12 @@ struct AccessAdmin::Change {
   bool ends_plaintext = false;
 };
 
-AccessAdmin::AccessAdmin(RouterShared* shared, const ActivePolicy* active, RuleSync* sync,
+AccessAdmin::AccessAdmin(RouterShared* shared, AccessShared* access, RuleSync* sync,
                          RuleStore* store)
     : JobComponent(shared->host->loop(0)),
       host_(shared->host),
-      active_(active),
+      access_(access),
+      active_(&access->active),
       mtls_(requires_mtls(host_->config())),
       rpc_(shared->rpc) {
   rpc_->serve(MessageType::rules_request, [this, sync, store](PeerCaller caller, ByteView body) {
@@ -184,6 +186,7 @@ PlannedChange AccessAdmin::plan(const std::shared_ptr<Change>& change, const Act
     return edit(change.get(), *call.request.client, state, is_retry);
   };
   planned.finish = [this, change, &call](bool has_edited) {
+    audit_dropped_tokens(*change, *call.request.client);
     return distribute(*change, has_edited, call.deadline_ns());
   };
   planned.warnings = [this, change] { return warnings_of(*change); };
@@ -232,6 +235,19 @@ std::vector<std::string> AccessAdmin::warnings_of(const Change& change) const {
         "--allow-plaintext");
   }
   return warnings;
+}
+
+// An event's fields are truncated, so each names only a few.
+void AccessAdmin::audit_dropped_tokens(const Change& change, const Presented& client) const {
+  if (change.dropped.empty()) return;
+  const std::string identity = active_->get()->authenticate(client, now_ms()).identity;
+  std::string names;
+  for (const std::string& name : change.dropped) {
+    names.append(names.empty() ? "" : " ").append(name);
+    if (names.size() < kAuditedNamesBytes && name != change.dropped.back()) continue;
+    access_->audit->record({AuditKind::action, identity, client.address, "access/tokens/expire",
+                            std::exchange(names, {}), "ok"});
+  }
 }
 
 Async<Document> AccessAdmin::distribute(const Change& change, bool has_edited,

@@ -5,6 +5,7 @@
 
 #include <memory>
 
+#include "access/authorizer.h"
 #include "access/rule_edits.h"
 #include "access/rule_sync.h"
 #include "admin/dispatcher.h"
@@ -15,7 +16,7 @@ namespace grey::kv {
 // On loop 0.
 class AccessAdmin final : public JobComponent {
  public:
-  AccessAdmin(RouterShared* shared, const ActivePolicy* active, RuleSync* sync, RuleStore* store);
+  AccessAdmin(RouterShared* shared, AccessShared* access, RuleSync* sync, RuleStore* store);
 
   void add_actions(ActionDispatcher* actions);
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
@@ -41,11 +42,13 @@ class AccessAdmin final : public JobComponent {
   EditResult edit(Change* change, const Presented& client, ControlState* state,
                   bool is_retry) const;
   std::vector<std::string> warnings_of(const Change& change) const;
+  void audit_dropped_tokens(const Change& change, const Presented& client) const;
   // Waits for the reachable members to load the new rules.
   Async<Document> distribute(const Change& change, bool has_edited, uint64_t deadline_ns);
   uint64_t now_ms() const { return host_->clock()->wall_ms(); }
 
   Host* const host_;
+  const AccessShared* const access_;
   const ActivePolicy* const active_;
   const bool mtls_;
   PeerRpc* const rpc_;
