@@ -1,10 +1,9 @@
 #include "driver/driver_metrics.h"
 
-#include <limits>
-
 #include <iterator>
 
 #include "grey/consensus.h"
+#include "grey/glue/transient_series.h"
 
 namespace grey::raft {
 namespace {
@@ -63,23 +62,15 @@ std::string group_label(uint32_t group) {
 GroupMetrics GroupMetrics::make(Meter* meter, uint32_t group) {
   const std::string labels = group_label(group);
   GroupMetrics metrics;
-  metrics.leader = Ref<Instrument>::adopt(
-      meter->instrument(MetricKind::gauge, "grey_raft_leader",
-                        "Member number of the group's leader as seen by this node; 0 if none.",
-                        labels.c_str(), nullptr, 0));
-  metrics.term = Ref<Instrument>::adopt(meter->instrument(MetricKind::gauge, "grey_raft_term",
-                                                          "The group's term as seen by this node.",
-                                                          labels.c_str(), nullptr, 0));
-  // grey_raft_leader cannot serve an alert, because its series can outlive a removed replica.
+  metrics.leader = transient_series(
+      meter, MetricKind::gauge, "grey_raft_leader",
+      "Member number of the group's leader as seen by this node; 0 if none.", labels);
+  metrics.term = transient_series(meter, MetricKind::gauge, "grey_raft_term",
+                                  "The group's term as seen by this node.", labels);
   metrics.leaderless = Ref<Instrument>::adopt(meter->instrument(
       MetricKind::gauge, "grey_raft_leaderless_groups",
       "Groups with a replica on this node for which it knows no leader.", "", nullptr, 0));
   return metrics;
-}
-
-void GroupMetrics::hide() {
-  leader->set(std::numeric_limits<double>::quiet_NaN());
-  term->set(std::numeric_limits<double>::quiet_NaN());
 }
 
 void GroupMetrics::set_leaderless(bool is_leaderless) {

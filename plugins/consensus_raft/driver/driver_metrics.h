@@ -29,7 +29,7 @@ struct DriverMetrics {
   static DriverMetrics make(Meter* meter);
 };
 
-// Of one group.
+// Of one group. Its own series go with its replica.
 struct GroupMetrics {
   Ref<Instrument> leader;
   Ref<Instrument> term;
@@ -37,8 +37,6 @@ struct GroupMetrics {
   bool counted_as_leaderless = false;
 
   void set_leaderless(bool is_leaderless);
-  // Removes the group's own series from the output until they are set again.
-  void hide();
 
   static GroupMetrics make(Meter* meter, uint32_t group);
 };

@@ -132,7 +132,6 @@ void LoopDriver::share_memory() {
 
 void LoopDriver::drop(uint32_t group, uint64_t replica_id, Completion* done) {
   if (!stopping_ && groups_.count(group) == 0) {
-    GroupMetrics::make(host_->meter(), group).hide();
     return drops_.drop(logs_, group, replica_id, done);
   }
   const Status status = stopping_
