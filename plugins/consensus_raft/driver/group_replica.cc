@@ -278,6 +278,7 @@ void GroupReplica::read_index(uint64_t timeout_ns, ReadDone* done) noexcept {
 // --- From the driver.
 
 bool GroupReplica::receive(uint32_t from_node, Message message) {
+  RemovalProbe::readdress(&message, self_);
   if (stopping_ || message.to != self_) return true;
   if (!homes_.accept(configuration(), message.from, from_node)) return true;
   if (!has_room_for(message) || !overfill_.admit(message)) {
@@ -370,6 +371,7 @@ void GroupReplica::on_slow_tick() {
   if (rebuild_.corrupt()) host_->wake(this);
   watch_engine();
   replay_.update(host_->now().monotonic_ns);
+  removal_probe_.update(host_, number_, core_, self_);
   release_log();
   watch_space();
   overfill_.watch_followers();

@@ -16,6 +16,7 @@
 #include "driver/overfill_guard.h"
 #include "driver/read_queue.h"
 #include "driver/recovery_face.h"
+#include "driver/removal_probe.h"
 #include "driver/replay_position.h"
 #include "driver/replica_homes.h"
 #include "driver/replica_rebuild.h"
@@ -207,6 +208,7 @@ class GroupReplica final : public Implements<Group>,
   ReplicaRebuild rebuild_{this};
   OverfillGuard overfill_{this};
   ReplayPosition replay_{&core_, log_, machine_};
+  RemovalProbe removal_probe_;
   Effects effects_;
   std::vector<Waiting> waiting_;                             // proposals of this turn
   std::vector<Proposal> submitted_;                          // scratch

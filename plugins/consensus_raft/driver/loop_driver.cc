@@ -371,6 +371,12 @@ bool LoopDriver::connected(uint32_t node) {
   return found != peers_.end() && found->second.up;
 }
 
+uint32_t LoopDriver::next_connected(uint32_t after) {
+  const auto is_up = [](const auto& each) { return each.second.up; };
+  const auto found = std::find_if(peers_.upper_bound(after), peers_.end(), is_up);
+  return found == peers_.end() ? 0 : found->first;
+}
+
 bool LoopDriver::receive(uint32_t from_node, uint32_t group, Message message) {
   const auto found = groups_.find(group);
   return found == groups_.end() || found->second->receive(from_node, std::move(message));

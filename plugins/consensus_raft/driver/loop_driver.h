@@ -74,6 +74,7 @@ class LoopDriver final : public GroupHost, private PeerObserver {
   void send(uint32_t node, uint32_t group, const Message& message) override;
   Status send_snapshot(uint32_t node, const SnapshotMessage& message) override;
   bool connected(uint32_t node) override;
+  uint32_t next_connected(uint32_t after) override;
   uint64_t lane_heard_ns(uint32_t node, uint32_t group) override {
     return liveness_.heard_ns(node, group);
   }

@@ -279,6 +279,23 @@ TEST_F(MembershipDriverTest, RemovedReplicaThatWasStoppedLeavesOnlyWhatItWas) {
   EXPECT_EQ(role(victim), GroupRole::removed);
 }
 
+TEST_F(MembershipDriverTest, RemovedReplicaLearnsItFromAMemberThatItNeverKnew) {
+  start_with_spare();
+  const uint32_t victim = leader_of(1) % 3 + 1;
+  crash(victim);
+  Placements rest = without(victim);
+  rest.push_back({104, 4, kVoter});
+  ASSERT_TRUE(reconfigure(rest).ok());
+  ASSERT_TRUE(has(4, {"before"}));
+  world_.run_for(kSecond);
+  for (const ReplicaPlacement& known : without(victim)) crash(known.node_number);
+  start(victim);
+  nodes_[victim]->open_replica(1, 100 + victim, {});
+  world_.run_for(kSecond);
+  EXPECT_TRUE(world_.run_until([&] { return role(victim) == GroupRole::removed; }, 30 * kSecond));
+  EXPECT_NE(role(4), GroupRole::removed);
+}
+
 TEST_F(MembershipDriverTest, RemovedReplicaThatRunsOnKeepsNoLogEither) {
   start_with_spare();
   const uint32_t victim = leader_of(1) % 3 + 1;
