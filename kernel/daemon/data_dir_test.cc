@@ -34,7 +34,7 @@ TEST_F(DataDirTest, IsMadeForItsOwnerAndGroup) {
   ASSERT_EQ(::stat(path_.c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 07777, 0750u);
   const std::string lines =
-      "grey-data 1\nsdk 1.2\ncreated_by greyd 0.1.0\nconsensus raft\nstorage rocksdb\n";
+      "grey-data 1\nsdk 1.3\ncreated_by greyd 0.1.0\nconsensus raft\nstorage rocksdb\n";
   EXPECT_EQ(dir_.read("deep/data/FORMAT"), lines + checksum_line(lines));
   EXPECT_EQ(dir_.read("deep/data/LOCK"), std::to_string(::getpid()) + "\n");
   EXPECT_FALSE(data->has_data());

@@ -21,7 +21,7 @@ class Host;
 // where they say so, all else stays, and what is new gets an interface of its own. The headers in
 // draft/ only forward to these. docs/sdk-reference.md has the compatibility rules.
 inline constexpr uint16_t kSdkMajor = 1;
-inline constexpr uint16_t kSdkMinor = 2;
+inline constexpr uint16_t kSdkMinor = 3;
 
 inline constexpr char kDescriptorSection[] = ".grey.plugin";
 inline constexpr char kDescriptorMagic[8] = {'G', 'R', 'E', 'Y', 'P', 'L', 'U', 'G'};
