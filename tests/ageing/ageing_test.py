@@ -3,13 +3,14 @@
 import base64
 import os
 import re
+import statistics
 import time
 
 from stepped_cluster import MIB, PATIENCE_S, Settings, SteppedCluster, harness, series_of, usage_of, written_bytes
 import churn
 
 DAY_S = 86_400
-# By how much a peak in the last third of the year may exceed that of the middle third: a factor, and an amount.
+# By how much the last third of the year may exceed the middle third: a factor, and an amount.
 ALLOWANCES = {"heap MiB": (1.1, 2), "descriptors": (1, 6), "files": (1, 6), "disk MiB": (1.1, 4), "series": (1.03, 0)}
 SAMPLE_FACTOR = 2  # its caches are still filling, and a third is a single round
 # Small enough to be full after the first third.
@@ -53,7 +54,9 @@ class Churn(harness.ClusterTest):
         self.assertEqual(cluster.contents(), live)
         third = rounds // 3
         for name, (factor, amount) in ALLOWANCES.items():
-            middle, last = (max(each[name] for each in part) for part in (samples[third:-third], samples[-third:]))
+            # Resident memory has brief peaks of up to twice its level.
+            level = statistics.median if name == "heap MiB" else max
+            middle, last = (level(each[name] for each in part) for part in (samples[third:-third], samples[-third:]))
             with self.subTest(name):
                 self.assertLessEqual(last, middle * (SAMPLE_FACTOR if Settings.sample else factor) + amount)
 
