@@ -36,7 +36,7 @@ const std::map<std::string, const char*>& out_of_reach() {
       {"replication: the log was compacted past what was sent ahead",
        "the budget is more than what may be on its way to one peer"},
       {"route: too few replicas answer for a write",
-       "write_quorum is the majority: above it runs do not come to their operations"},
+       "write_quorum is the majority in the seeds up to 2000"},
       {"reclaim: no room to carry entries forward",
        "the disk would have to fill up within the milliseconds in which they are read"},
       {"space: closed with writes that have no room",

@@ -44,8 +44,8 @@ void SimDaemon::write_settings(const std::vector<uint32_t>& bootstrap_peers) {
   settings["consensus.heartbeat_interval"] = "150ms";
   settings["storage.shards"] = std::to_string(kShards);
   settings["storage.replication_factor"] = std::to_string(replication_factor(options_));
-  settings["storage.write_quorum"] = std::to_string(replication_factor(options_) / 2 + 1);
-  settings["storage.read_quorum"] = settings["storage.write_quorum"];
+  settings["storage.write_quorum"] = std::to_string(write_quorum(options_));
+  settings["storage.read_quorum"] = std::to_string(replication_factor(options_) / 2 + 1);
   settings["security.mtls.enabled"] = "true";
   settings["security.mtls.verify_client"] = "true";
   // Who poses as another does not check itself.

@@ -219,6 +219,16 @@ uint32_t replication_factor(const SimOptions& options) {
   return std::min(3u, options.nodes);
 }
 
+// The searches for mutants use the lower seeds. The other operators remove nodes permanently, which
+// would require them to lower the write quorum first.
+uint32_t write_quorum(const SimOptions& options) {
+  const bool is_raised = options.target == Target::kv && options.varies_plugins &&
+                         !options.consensus && options.seed > 2000 && options.seed % 5 == 0 &&
+                         options.scenario != Scenario::rolling && !has_scripted_focus(options) &&
+                         scenario_of(options) == Scenario::fixed;
+  return is_raised ? replication_factor(options) : replication_factor(options) / 2 + 1;
+}
+
 Scenario scenario_of(const SimOptions& options) {
   if (options.target != Target::kv || options.clients == Clients::txn) return Scenario::fixed;
   if (options.scenario == Scenario::rolling) return Scenario::fixed;

@@ -91,6 +91,8 @@ bool has_frequent_txn_faults(const SimOptions& options);
 bool can_reconfigure(const SimOptions& options);
 // Of the kv target, until an operator changes it.
 uint32_t replication_factor(const SimOptions& options);
+// At bootstrap: the majority, or in some seeds above 2000 all replicas.
+uint32_t write_quorum(const SimOptions& options);
 
 // Never `by_seed`.
 Scenario scenario_of(const SimOptions& options);
