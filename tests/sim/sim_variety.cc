@@ -225,7 +225,7 @@ uint32_t write_quorum(const SimOptions& options) {
   const bool is_raised = options.target == Target::kv && options.varies_plugins &&
                          !options.consensus && options.seed > 2000 && options.seed % 5 == 0 &&
                          options.scenario != Scenario::rolling && !has_scripted_focus(options) &&
-                         scenario_of(options) == Scenario::fixed;
+                         scenario_of(options) == Scenario::fixed && !rebuilds_members(options);
   return is_raised ? replication_factor(options) : replication_factor(options) / 2 + 1;
 }
 

@@ -223,6 +223,7 @@ struct grey_secrets_observer;
 struct grey_secrets;
 struct grey_service;
 struct grey_snapshot_throttle;
+struct grey_state_size;
 struct grey_write_op;
 struct grey_write_batch;
 struct grey_partition_state;
@@ -242,6 +243,8 @@ struct grey_storage_key_counts;
 struct grey_storage_sizes;
 struct grey_storage_space;
 struct grey_storage_throttle;
+struct grey_storage_verify_runs;
+struct grey_transient_meter;
 struct grey_transport;
 
 struct grey_object_functions {
@@ -314,7 +317,7 @@ struct grey_error_text {
 
 #define GREY_SDK_MAJOR 1
 
-#define GREY_SDK_MINOR 2
+#define GREY_SDK_MINOR 3
 
 #define GREY_DESCRIPTOR_SECTION ".grey.plugin"
 
@@ -3045,6 +3048,14 @@ struct grey_snapshot_throttle {
   const struct grey_snapshot_throttle_functions *functions;
 };
 
+#define GREY_STATE_SIZE_ID "grey.state_machine.size/1"
+struct grey_state_size_functions {
+  uint64_t (*state_bytes)(struct grey_state_size *self);
+};
+struct grey_state_size {
+  const struct grey_state_size_functions *functions;
+};
+
 enum {
   GREY_WRITE_KIND_PUT = 0,
   GREY_WRITE_KIND_ERASE = 1,
@@ -3267,6 +3278,30 @@ struct grey_storage_throttle_functions {
 };
 struct grey_storage_throttle {
   const struct grey_storage_throttle_functions *functions;
+};
+
+#define GREY_STORAGE_VERIFY_RUNS_ID "grey.storage_verify_runs/1"
+struct grey_storage_verify_runs_functions {
+  struct grey_object *(*query)(struct grey_storage_verify_runs *self, const char *interface_id);
+  void (*retain)(struct grey_storage_verify_runs *self);
+  void (*release)(struct grey_storage_verify_runs *self);
+  void (*submit_verify_step)(struct grey_storage_verify_runs *self, struct grey_loop *loop, uint32_t
+      partition, uint64_t run, uint64_t *bytes_read, struct grey_completion *done);
+};
+struct grey_storage_verify_runs {
+  const struct grey_storage_verify_runs_functions *functions;
+};
+
+#define GREY_TRANSIENT_METER_ID "grey.host.transient_meter/1"
+struct grey_transient_meter_functions {
+  struct grey_object *(*query)(struct grey_transient_meter *self, const char *interface_id);
+  void (*retain)(struct grey_transient_meter *self);
+  void (*release)(struct grey_transient_meter *self);
+  struct grey_instrument *(*instrument)(struct grey_transient_meter *self, uint32_t kind, const char
+      *name, const char *help, const char *labels, const double *bounds, uint32_t bound_count);
+};
+struct grey_transient_meter {
+  const struct grey_transient_meter_functions *functions;
 };
 
 #define GREY_TRANSPORT_ID "grey.transport/1"
