@@ -84,7 +84,7 @@ void RaftState::learn_removal() {
 
 void RaftState::continue_membership(Leader& leader) {
   if (!configuration().joint() || configurations_.latest_index() > commit_) return;
-  if (commit_ < leader.term_start) return;
+  if (!leader.established) return;
   if (configurations_.latest_index() < leader.term_start) {
     GREY_MARK("membership: a joint configuration left by a later leader");
   }

@@ -29,7 +29,10 @@ void EntryCarrier::begin_following(LaneGroup* group) {
 void EntryCarrier::start(const Progress& progress) {
   if (std::exchange(progress.group->carrying, true)) return;
   progress.group->carried.clear();
-  read(progress);
+  if (progress.group->pending_runs == 0) return read(progress);
+  // Until the pending entries are indexed, a read would miss them or find those that they replace.
+  writer_->add_notice({progress.group, 0, [this, progress] { read(progress); }});
+  writer_->gathered();
 }
 
 bool EntryCarrier::goes_on(const Progress& progress) const {
@@ -44,6 +47,7 @@ void EntryCarrier::give_up(LaneGroup* group) {
 }
 
 void EntryCarrier::read(const Progress& progress) {
+  if (!goes_on(progress)) return give_up(progress.group);
   const uint64_t bytes = std::min(kPieceBytes, lane_->options.segment_size / kPiecesOfSegment);
   reader_->read(progress.group, progress.next, progress.last, bytes,
                 [this, progress](Status status, std::vector<Entry> entries) {

@@ -32,6 +32,28 @@ TEST_F(LaneReplayTest, TheIndexLimitsIt) {
   EXPECT_LE(busy_->runs.all().size(), 101u);
 }
 
+TEST_F(LaneReplayTest, ACopyWaitsForEntriesThatReplaceOthers) {
+  busy_client_.replayed_after = LogIndex(0);
+  write(quiet_, &quiet_client_, entries(1, 1, 12));
+  for (int i = 0; i < 50; ++i) write_busy(16000);
+  Effects replacing = entries(2, 11, 3);
+  replacing.truncate_from = LogIndex(11);
+  quiet_client_.replayed_after = LogIndex(0);
+  lane_->append(quiet_, replacing);
+  lane_->retain(LogRetention::budget, {UINT64_MAX, UINT64_MAX});
+  ASSERT_TRUE(quiet_->carrying);
+  settle();
+  EXPECT_FALSE(quiet_client_.failed);
+  power_cut();
+  open();
+  ASSERT_EQ(lane_->find(2)->problem, "");
+  ASSERT_EQ(last_of(2), 13u);
+  for (uint64_t index = 1; index <= 13; ++index) {
+    EXPECT_EQ(lane_->find(2)->restored->log.entry(LogIndex(index)).payload.text(),
+              text(index < 11 ? 1 : 2, index));
+  }
+}
+
 // Every other batch has an entry of the quiet group, so all its copies are overtaken at first.
 TEST_F(LaneReplayTest, ACopyFollowsAppendsAndSurvivesAPowerCut) {
   constexpr uint64_t kMissedAfter = 5;

@@ -118,6 +118,7 @@ void SegmentReclaimer::carry_quiet(uint64_t kept, const std::vector<LaneGroup*>&
       move_boundary(group, after);
       writer_->gathered();
     }
+    GREY_MARK("replay: the entries of a quiet group are carried forward");
     group->carried_in = generation_;
     carrier_->begin_following(group);
     ++running;
