@@ -52,7 +52,7 @@ PARSERS = {
     "seal": r"plugins/membership_swim/seal",
     "service_message": r"plugins/service_kv/(.*_message|request/(report|scan_page)"
                        r"|shard/(command|snapshot|fence|txn_steps|txn_records|change_set|history_table|shard_clock)"
-                       r"|shard/lease_(command|records)|watch/watch_token)",
+                       r"|shard/lease_(command|records)|watch/watch_token|backup/verify_progress)",
     "swim": r"plugins/membership_swim/(message|swim_(core|receive|beliefs))",
     "tls": r"plugins/transport_tls/tls_session|sdk/credentials/node_names",
     "tls_record": r"plugins/transport_tls/tls_session",

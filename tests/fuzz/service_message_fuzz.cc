@@ -7,6 +7,7 @@
 #include "backup/last_backup.h"
 #include "backup/open_txns.h"
 #include "backup/stale_message.h"
+#include "backup/verify_progress.h"
 #include "backup/view_message.h"
 #include "cluster/genesis_message.h"
 #include "cluster/transfer_message.h"
@@ -119,6 +120,10 @@ void decode_stored(ByteView input) {
     if (plain.size() != plain_snapshot_chunk_bytes(view_of(chunk))) std::abort();
     (void)decode_snapshot_chunk(plain.view(), &items);
   }
+  (void)decode_verify_progress(input);
+  std::string progress = string_of(input);
+  WireWriter(&progress).number(crc32c(input));
+  (void)decode_verify_progress(view_of(progress));
   ScanPage page;
   (void)decode_scan_page(input, &page);
   for (const KvItem& item : page.items) touch(item.value);

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "backup/salvage_view.h"
+#include "backup/verify_ledger.h"
 #include "backup/view_export.h"
 #include "layout/placement.h"
 
@@ -136,6 +137,8 @@ Async<Status> ReplicaInspector::check_in_steps(StorageVerifyRuns* runs) {
                              completion(checked.callback()));
     const Status status = co_await checked;
     if (!status.ok() || bytes == 0) co_return status;
+    // A coordinator of release 0.4.0 would not wait long enough for a large shard.
+    if (router_->current_topology()->control->cluster.level < kVerifyProgressLevel) continue;
     co_await scope->sleep_until(began_ns + bytes * kCheckedByteNs);
   }
   co_return make_status(StatusCode::busy);

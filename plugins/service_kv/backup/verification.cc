@@ -59,9 +59,7 @@ bool Verification::reachable(uint32_t node) const {
   return node == topology().own_number || router_->linked_to(node);
 }
 
-Async<> Verification::run(uint64_t delay_ns) {
-  if (delay_ns != 0) co_await scope_.sleep(delay_ns);
-  if (over()) co_return;
+Async<> Verification::run() {
   catch_up();
   progress_.begin_run(topology().own_number, trigger_);
   ledger_->merge(progress_);

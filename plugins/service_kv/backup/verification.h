@@ -25,7 +25,7 @@ class Verification {
                const VerifyProgress& progress, VerifyTrigger trigger);
 
   // A job of the parent scope.
-  Async<> run(uint64_t delay_ns);
+  Async<> run();
   // Ends it where it is.
   void end() { scope_.stop(); }
   VerifyTrigger trigger() const { return trigger_; }

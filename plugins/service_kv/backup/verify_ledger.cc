@@ -52,6 +52,11 @@ void VerifyLedger::merge(const VerifyProgress& other) {
   show();
 }
 
+void VerifyLedger::assume_round(uint64_t now_ms) {
+  progress_.scheduled_ms = progress_.since_ms = now_ms;
+  is_saved_ = false;
+}
+
 void VerifyLedger::publish(const Topology& topology) {
   show();
   if (!is_saved_ && !is_saving_) scope_->spawn(save());

@@ -22,6 +22,8 @@ class VerifyLedger {
 
   const VerifyProgress& progress() const { return progress_; }
   void merge(const VerifyProgress& other);
+  // Another node, whose progress is unknown, makes the round that is due.
+  void assume_round(uint64_t now_ms);
   // Stores and sends what has changed, and updates the metrics. Call every second.
   void publish(const Topology& topology);
 

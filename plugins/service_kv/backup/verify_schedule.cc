@@ -14,10 +14,12 @@ constexpr uint64_t kVerifySettleNs = 5'000'000'000;
 constexpr uint64_t kFirstRepeatNs = 10'000'000'000;
 constexpr uint64_t kLongestRepeatNs = uint64_t{24} * 3600 * 1'000'000'000;
 constexpr uint64_t kRepeatGrowth = 4;
+// A requested run may replace replicas, so it does not resume long after the request.
+constexpr uint64_t kLongestResumeMs = uint64_t{48} * 3600 * 1000;
 
 // The job shares the verification, which a later one may supersede.
-Async<> run_verification(std::shared_ptr<Verification> verification, uint64_t delay_ns) {
-  co_await verification->run(delay_ns);
+Async<> run_verification(std::shared_ptr<Verification> verification) {
+  co_await verification->run();
 }
 
 }  // namespace
@@ -40,13 +42,31 @@ Async<> VerifySchedule::run() {
   const VerifyProgress& progress = ledger_.progress();
   if (!latest_ && progress.is_running && progress.trigger == VerifyTrigger::request &&
       progress.owner == topology().own_number) {
-    begin_run(progress, VerifyTrigger::request, kVerifySettleNs);
+    scope_->spawn(resume_request());
   }
   responsible_since_ns_ = idle_since_ns_ = scope_->now_ns();
   scope_->every(kVerifyTickNs, [this] { tick(); });
 }
 
+// The run shows as running at once, but begins only when the other nodes' progress has arrived.
+Async<> VerifySchedule::resume_request() {
+  const VerifyProgress stored = ledger_.progress();
+  latest_ = std::make_shared<Verification>(scope_, shared_, views_, &ledger_, stored,
+                                           VerifyTrigger::request);
+  is_requested_ = false;
+  const bool has_waited = co_await scope_->sleep(kVerifySettleNs);
+  if (!has_waited) co_return;
+  const VerifyProgress& known = ledger_.progress();
+  const bool is_recent = shared_->host->clock()->wall_ms() < stored.started_ms + kLongestResumeMs;
+  if (is_recent && known.is_running && known.round == stored.round) {
+    co_return scope_->spawn(run_verification(latest_));
+  }
+  std::exchange(latest_, nullptr)->end();
+  if (is_requested_) begin_round(VerifyTrigger::request);
+}
+
 void VerifySchedule::request() {
+  is_requested_ = true;
   if (is_running() && latest_->trigger() == VerifyTrigger::request) return;
   if (is_running()) latest_->end();
   begin_round(VerifyTrigger::request);
@@ -86,6 +106,15 @@ bool VerifySchedule::can_repeat() const {
   });
 }
 
+// Below the feature level at which nodes share their progress, another node's rounds are assumed.
+void VerifySchedule::defer_to_unshared_rounds() {
+  const uint64_t now_ms = shared_->host->clock()->wall_ms();
+  if (topology().control->cluster.level < kVerifyProgressLevel &&
+      ledger_.progress().is_round_due(now_ms, period_ms_)) {
+    ledger_.assume_round(now_ms);
+  }
+}
+
 void VerifySchedule::tick() {
   const uint64_t now_ns = scope_->now_ns();
   const VerifyProgress& progress = ledger_.progress();
@@ -95,6 +124,7 @@ void VerifySchedule::tick() {
   }
   if (is_running()) idle_since_ns_ = now_ns;
   if (is_running() || !is_responsible()) responsible_since_ns_ = now_ns;
+  if (!is_responsible()) defer_to_unshared_rounds();
   ledger_.publish(topology());
   if (now_ns - responsible_since_ns_ < kVerifySettleNs) return;
   if (progress.is_running) {
@@ -115,11 +145,10 @@ void VerifySchedule::begin_round(VerifyTrigger trigger) {
   begin_run(progress, trigger);
 }
 
-void VerifySchedule::begin_run(const VerifyProgress& progress, VerifyTrigger trigger,
-                               uint64_t delay_ns) {
+void VerifySchedule::begin_run(const VerifyProgress& progress, VerifyTrigger trigger) {
   idle_since_ns_ = scope_->now_ns();
   latest_ = std::make_shared<Verification>(scope_, shared_, views_, &ledger_, progress, trigger);
-  scope_->spawn(run_verification(latest_, delay_ns));
+  scope_->spawn(run_verification(latest_));
 }
 
 }  // namespace grey::kv

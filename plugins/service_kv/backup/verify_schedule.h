@@ -33,9 +33,11 @@ class VerifySchedule {
   bool is_running() const { return latest_ && !latest_->over(); }
   bool is_responsible() const;
   bool can_repeat() const;
+  Async<> resume_request();
+  void defer_to_unshared_rounds();
   void tick();
   void begin_round(VerifyTrigger trigger);
-  void begin_run(const VerifyProgress& progress, VerifyTrigger trigger, uint64_t delay_ns = 0);
+  void begin_run(const VerifyProgress& progress, VerifyTrigger trigger);
 
   Scope* const scope_;
   RouterShared* const shared_;
@@ -46,6 +48,7 @@ class VerifySchedule {
   uint64_t responsible_since_ns_ = 0;
   uint64_t idle_since_ns_ = 0;
   uint64_t repeat_delay_ns_;
+  bool is_requested_ = false;  // since a stored run was resumed
 };
 
 }  // namespace grey::kv
