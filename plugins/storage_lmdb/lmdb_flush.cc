@@ -13,6 +13,7 @@ constexpr uint64_t kSmallestTableCost = 1 << 20;
 constexpr uint64_t kDeleteReserveBytes = 64 << 20;
 // Free pages are released after so long without a flush. Frequent flushes use them again.
 constexpr std::chrono::seconds kReleaseDelay{3};
+constexpr std::chrono::seconds kLongestReleaseDelay{192};
 
 int put_table(WriteTxn& txn, uint32_t space, const MemTable& table) {
   int code = 0;
@@ -78,6 +79,7 @@ void LmdbEngine::fit_buffer_to_disk() {
 void LmdbEngine::run() {
   std::unique_lock lock(flush_mutex_);
   bool stopping = false;
+  std::chrono::seconds release_delay = kReleaseDelay;
   while (!stopping) {
     const auto asked = [this] { return stopping_ || !waiting_.empty(); };
     const auto full = [this] { return waiting_bytes() >= buffer_bytes_; };
@@ -88,8 +90,11 @@ void LmdbEngine::run() {
       // A full disk is tried now and then.
       wake_.wait_for(lock, std::chrono::seconds(1), asked);
     } else if (file_.has_shrunk()) {
-      release_is_due = !wake_.wait_for(lock, kReleaseDelay, has_work);
+      release_is_due = !wake_.wait_for(lock, release_delay, has_work);
+      // An open view, or an error of the file system, can keep the pages for long.
+      if (release_is_due) release_delay = std::min(2 * release_delay, kLongestReleaseDelay);
     } else {
+      release_delay = kReleaseDelay;
       wake_.wait(lock, has_work);
     }
     stopping = stopping_;

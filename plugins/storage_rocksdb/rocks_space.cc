@@ -115,7 +115,7 @@ bool RocksSpace::collect_table(const rocksdb::LiveFileMetaData& table) {
 }
 
 // Works for at most half of the time. The estimate is rough, so the whole table must fit on the
-// disk with room to spare; collect_garbage() takes over when space is low.
+// disk twice; collect_garbage() takes over when space is low.
 void RocksSpace::collect_wasteful_tables() {
   const auto began = SteadyClock::now();
   for (const rocksdb::LiveFileMetaData& table : survey_.wasteful_tables()) {

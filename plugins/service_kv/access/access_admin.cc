@@ -226,10 +226,13 @@ EditResult AccessAdmin::edit(Change* change, const Presented& client, ControlSta
 }
 
 std::vector<std::string> AccessAdmin::warnings_of(const Change& change) const {
-  if (!change.role.empty()) return role_warnings(change.result.roles.at(change.role));
-  if (!change.sets_mode) return {};
-  std::vector<std::string> warnings = rule_warnings(change.result, mtls_);
-  if (change.ends_plaintext) {
+  std::vector<std::string> warnings;
+  if (!change.role.empty()) warnings = role_warnings(change.result.roles.at(change.role));
+  if (change.sets_mode) warnings = rule_warnings(change.result, mtls_);
+  if (!change.dropped.empty()) {
+    warnings.push_back("expired tokens are removed to make space: " + first_names(change.dropped));
+  }
+  if (change.sets_mode && change.ends_plaintext) {
     warnings.emplace_back(
         "tokens are no longer accepted over unencrypted connections; to keep them, repeat with "
         "--allow-plaintext");
@@ -274,9 +277,6 @@ Async<Document> AccessAdmin::distribute(const Change& change, bool has_edited,
   if (!change.secret.empty()) out["secret"] = change.secret;
   out["changed"] = has_edited;
   std::vector<std::string> warnings = warnings_of(change);
-  if (!change.dropped.empty()) {
-    warnings.push_back("expired tokens were removed to make space: " + first_names(change.dropped));
-  }
   for (const Member* member : topology->members) {
     if (refreshed.contains(member->number)) continue;
     warnings.push_back(member->node_id +

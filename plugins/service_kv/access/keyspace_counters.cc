@@ -56,7 +56,7 @@ Async<> KeyspaceCounters::check_keyspaces() {
   is_checking_ = false;
 }
 
-// A stale read leaves a quiescent shard asleep.
+// A stale read does not wake a quiescent shard.
 Async<> KeyspaceCounters::forget_missing(uint32_t group, Names names) {
   KeyspaceCall call{keyspace_verb("", kListKeyspaces),
                     router_->own_loop()->now_ns() + kCountedKeyspaceCheckNs, KvConsistency::stale};

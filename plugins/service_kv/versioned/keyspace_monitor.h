@@ -44,7 +44,7 @@ class KeyspaceMonitor {
   struct Keyspace {
     uint32_t group = 0;
     KeyspaceState state;
-    uint64_t changed_ns = 0;  // when this node has seen its last change
+    uint64_t changed_ns = 0;      // when this node has seen its last change
     KeyspaceLabels::Claim label;  // null: it has no series of its own
     std::vector<Ref<Instrument>> gauges;
     Ref<Instrument> early_compactions;
