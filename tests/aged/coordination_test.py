@@ -21,7 +21,7 @@ UNFENCED_JOURNAL = "journal/unfenced"
 SHORT_TTL_S = 4  # less than the full outage
 LONG_TTL_S = 3600
 FILLER = base64.b64encode(random.Random(1).randbytes(96 << 10))
-FILLER_WRITES = 256  # twice the log budget
+FILLER_WRITES = 768  # more than the log keeps for an absent member
 
 
 class Coordination(ClusterTest):

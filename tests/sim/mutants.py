@@ -71,7 +71,9 @@ SERVICE_MUTANTS = {
         "most_crowding = BUG ? UINT32_MAX : draft.crowding(shard);"),
     "rebuild_ignores_disks": ("control/placement_draft.cc", "free > kLeastFreeBytes", "BUG || OLD"),
     "rebuild_hides_obstacle": ("cluster/scheduler.cc", "note_rebuild_obstacles(&wanted", "if (!BUG) OLD"),
-    "rebuild_ignores_return": ("rebuild/rebuild_job.cc", "seen.nodes.contains(member.number)", "!BUG && OLD"),
+    "rebuild_ignores_return": (
+        "rebuild/rebuild_job.cc", "if (seen.nodes.contains(member.number))",
+        "if (!BUG && seen.nodes.contains(member.number))"),
     # A member gets no replicas after its return.
     "rebuild_keeps_share": (
         "control/placement_draft.cc", "node.disk_bytes = found->second.disk_bytes;",

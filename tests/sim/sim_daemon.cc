@@ -115,6 +115,9 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
     for (uint32_t group = 1; group <= kShards && splits_by_size(options_); ++group) {
       durable_engine_->garbage_bytes[group] = kSmallestSplitSize;
     }
+    for (uint32_t group = 1; group <= kShards && keeps_replay_log(options_); ++group) {
+      durable_engine_->garbage_bytes[group] = kSeemingShardBytes;
+    }
     storage_ = Ref<Storage>::share(durable_engine_.get());
   } else {
     if (!start_plugin(plugins.storage)) return false;

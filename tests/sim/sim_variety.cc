@@ -182,6 +182,10 @@ bool splits_by_size(const SimOptions& options) {
   return splits_shards(options) && has(options.seed, 59, 20);
 }
 
+bool keeps_replay_log(const SimOptions& options) {
+  return options.seed >= 1000 && !splits_by_size(options) && has(~options.seed, 2, 40);
+}
+
 bool has_short_copy_pages(const SimOptions& options) {
   return options.focus == TxnFocus::pages || has(options.seed, 58, 50);
 }

@@ -73,13 +73,16 @@ uint64_t split_head_start_ns(const SimOptions& options);
 // Whether split_size is set to kSmallestSplitSize, which the bootstrap shards then seem to exceed.
 bool splits_by_size(const SimOptions& options);
 inline constexpr uint64_t kSmallestSplitSize = 64 << 10;
+// Whether the bootstrap shards seem so large that their logs are kept for an absent member.
+bool keeps_replay_log(const SimOptions& options);
+inline constexpr uint64_t kSeemingShardBytes = 4 << 20;
 // Whether the durable engine makes the copy of a split take many pages.
 bool has_short_copy_pages(const SimOptions& options);
 // Whether the engines stall a child for about as long as its sealed parent waits.
 bool stalls_a_child(uint64_t seed);
 // Whether watchers can fall behind the history within seconds.
 bool has_small_history(uint64_t seed);
-// Whether more areas are watched than a shard keeps apart.
+// Whether more areas are watched than a shard keeps apart below feature level 6.
 bool has_many_areas(uint64_t seed);
 uint64_t watch_retention_ms(uint64_t seed);
 // Whether the durable engine makes a watch's listing take several pages.

@@ -21,6 +21,9 @@ class SpyConsensus::SpyMachine final : public StateMachine {
   SpyMachine(SpyConsensus* spy, const GroupOptions& options, StateMachine* real)
       : spy_(spy), group_number_(options.group), replica_id_(options.replica_id), real_(real) {}
 
+  void* extension(const char* interface_id) noexcept override {
+    return real_->extension(interface_id);
+  }
   AppliedState applied() noexcept override { return real_->applied(); }
 
   Status apply(const CommittedEntry* entries, uint32_t count, Completion* later) noexcept override {
