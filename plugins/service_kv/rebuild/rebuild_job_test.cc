@@ -98,7 +98,7 @@ TEST(RebuildJobTest, TwoMembersAreRebuiltInTurnAndGetTheirShareBack) {
 
   cluster.fail_until_rebuild(1);
   cluster.finish_moves();
-  EXPECT_THAT(cluster.control_voters(), testing::UnorderedElementsAre(3U, 4U, 5U));
+  EXPECT_THAT(cluster.control_voters(), ::testing::UnorderedElementsAre(3U, 4U, 5U));
   EXPECT_EQ(cluster.replicas()[3], 20U);
 
   cluster.state.settings.clear();
@@ -107,7 +107,7 @@ TEST(RebuildJobTest, TwoMembersAreRebuiltInTurnAndGetTheirShareBack) {
   cluster.set_up(1, true);
   cluster.set_up(2, true);
   cluster.finish_moves();
-  EXPECT_THAT(cluster.replicas(), Each(Pair(testing::_, 12U)));
+  EXPECT_THAT(cluster.replicas(), Each(Pair(::testing::_, 12U)));
   EXPECT_EQ(cluster.control_voters().size(), 5U);
   EXPECT_THAT(outages_of(cluster.state), IsEmpty());
 }
@@ -199,7 +199,7 @@ TEST(RebuildJobTest, ThreeNodesKeepTheirReplicasAndVotesUntilOneIsAdded) {
   cluster.seen.heard.insert(cluster.add());
   cluster.finish_moves();
   EXPECT_EQ(cluster.last_job().state, JobState::done);
-  EXPECT_THAT(cluster.control_voters(), testing::UnorderedElementsAre(1U, 3U, 4U));
+  EXPECT_THAT(cluster.control_voters(), ::testing::UnorderedElementsAre(1U, 3U, 4U));
 }
 
 TEST(RebuildJobTest, TheControlGroupKeepsAsManyVotersAsAShard) {
