@@ -55,9 +55,10 @@ json::value rebuild_delay(std::string_view text) {
   if (text == "0") return 0;
   const auto delay = parse_duration(text);
   if (delay && delay->count() % 1000 == 0) return delay->count() / 1000;
-  throw Failure(kUsage, "invalid rebuild_after '" + escape_for_display(std::string(text)) +
-                            "': use whole seconds or larger units, such as 90s, 30m or 2h; 0 "
-                            "turns rebuilds off");
+  throw Failure(
+      kUsage,
+      "invalid rebuild_after '" + escape_for_display(std::string(text)) +
+          "': give a number with the unit s, m, h or d, such as 90s or 30m; 0 turns rebuilds off");
 }
 
 json::object settings_of(const Context& context) {

@@ -80,6 +80,10 @@ class DeadMember(ClusterTest):
         findings = json.loads(greyctl(asked, "doctor", "-o", "json")[1])["findings"]
         self.assertIn("members.rebuild_blocked", [finding["status_id"] for finding in findings])
         self.assertIn("rebuild_blocked", event_types(asked))
+        self.assertEqual(greyctl(asked, "cluster", "jobs", "--cancel", "1")[0], 0)
+        wait_for_phase(asked, dead, "cancelled")
+        self.set_delay(asked, "11s")
+        self.assertEqual(wait_for_phase(asked, dead, "blocked")["job"], 2)
         dead.start()
         wait_until(lambda: asked.document("/v1/cluster/jobs")["jobs"][0].get("note") == "node-3 has returned",
                    PATIENCE_S, "the end of the job")

@@ -12,6 +12,7 @@
 #include "control/membership.h"
 #include "layout/keyspace_levels.h"
 #include "layout/outages.h"
+#include "rebuild/rebuild_job.h"
 #include "split/split_job.h"
 
 namespace grey::kv {
@@ -253,6 +254,7 @@ Async<HandlerResult> ClusterVerbs::set(const action::ChangeSettings& arguments,
     const bool moves_replicas =
         state->cluster.replication_factor != factor || kRebuildAfter.value_in(*state) > delay_s;
     if (!fixed.empty() && moves_replicas) return unsafe(fixed);
+    if (kRebuildAfter.value_in(*state) != delay_s) forget_cancelled_rebuilds(state);
     *response = json_document(settings_of(*state));
     return result;
   };

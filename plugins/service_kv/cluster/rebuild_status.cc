@@ -21,7 +21,7 @@ struct RebuildStatus {
 };
 
 std::string rebuild_obstacle_message(const Job& job) {
-  return "some replicas of " + job.subject + " cannot be rebuilt: " + job.note;
+  return "some replicas of " + job.subject + " cannot be rebuilt (" + job.note + ")";
 }
 
 // The record lags by up to one checkpoint, and stays unchanged while there is no quorum.
@@ -60,11 +60,13 @@ RebuildStatus rebuild_job_status(const std::string& name, const Job* job, uint64
                               " are done (job " + std::to_string(job->id) + ")"};
   }
   if (shards_left != 0) {
-    return {"cancelled", "the rebuild of the replicas of " + name + " was cancelled"};
+    return {"cancelled", "the rebuild of the replicas of " + name +
+                             " was cancelled; a change of rebuild_after starts it again"};
   }
-  return {"done", "the replicas of " + name +
-                      " were rebuilt on other nodes; start it again, or remove it with greyctl "
-                      "cluster remove-member --force"};
+  return {
+      "done",
+      "the replicas of " + name +
+          " were rebuilt on other nodes; it stays a member until it is replaced or force-removed"};
 }
 
 }  // namespace

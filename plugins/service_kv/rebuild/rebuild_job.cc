@@ -73,7 +73,7 @@ bool is_rebuilt_outage(const ControlState& state, const Observations& seen, cons
          member.state == MemberPhase::active && !seen.nodes.contains(member.number);
 }
 
-// An outage keeps its record until the member reports again, so each has at most one job.
+// An outage keeps its record until the member reports again, so a job is not repeated.
 Outages next_outages(ControlState* state, const Observations& seen, const OutageClock& clock,
                      uint64_t now_ms) {
   Outages stored = outages_of(*state);
@@ -127,6 +127,15 @@ void advance_rebuilds(ControlState* state, const Observations& seen, const Outag
     if (is_running_rebuild(job)) end_rebuild_if_over(state, seen, &job, now_ms);
   }
   set_outages(next_outages(state, seen, clock, now_ms), state);
+}
+
+void forget_cancelled_rebuilds(ControlState* state) {
+  Outages outages = outages_of(*state);
+  for (auto& [number, outage] : outages) {
+    const auto job = state->jobs.find(outage.job);
+    if (job == state->jobs.end() || job->second.state == JobState::cancelled) outage.job = 0;
+  }
+  set_outages(outages, state);
 }
 
 std::vector<uint32_t> groups_to_rebuild(const ControlState& state, const Observations& seen,

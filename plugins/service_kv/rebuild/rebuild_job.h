@@ -19,6 +19,9 @@ namespace grey::kv {
 void advance_rebuilds(ControlState* state, const Observations& seen, const OutageClock& clock,
                       uint64_t now_ms);
 
+// Lets the outages whose job was cancelled have another one. For a change of the delay.
+void forget_cancelled_rebuilds(ControlState* state);
+
 // The groups in which the member still votes, or is about to, in ascending order.
 std::vector<uint32_t> groups_to_rebuild(const ControlState& state, const Observations& seen,
                                         uint32_t member);

@@ -176,7 +176,7 @@ TEST(RebuildJobTest, ItNeedsTheSettingAndTheFeatureLevel) {
   }
 }
 
-TEST(RebuildJobTest, ACancelledJobStartsAgainOnlyAfterTheSettingWasOff) {
+TEST(RebuildJobTest, ACancelledJobStartsAgainOnlyOnRequest) {
   HealingCluster cluster(5);
   cluster.fail_until_rebuild(2);
   cluster.state.jobs.begin()->second.state = JobState::cancelled;
@@ -184,10 +184,8 @@ TEST(RebuildJobTest, ACancelledJobStartsAgainOnlyAfterTheSettingWasOff) {
   cluster.rounds(kRoundsPerDelay * 2);
   EXPECT_EQ(cluster.state.jobs.size(), 1U);
   EXPECT_GT(cluster.replicas()[2], 0U);
-  const auto settings = std::exchange(cluster.state.settings, {});
+  forget_cancelled_rebuilds(&cluster.state);
   cluster.rounds(1);
-  cluster.state.settings = settings;
-  cluster.rounds(kRoundsPerDelay + 1);
   EXPECT_EQ(cluster.state.jobs.size(), 2U);
 }
 
