@@ -8,6 +8,7 @@
 
 #include "grey/loop.h"
 #include "grey/object.h"
+#include "grey/plugin.h"
 
 namespace grey {
 
