@@ -162,6 +162,26 @@ class Runs(Sandbox):
         self.run_long("--all")
         self.assertEqual(self.calls(), ["a3", "b"])
 
+    def test_a_killed_runner_takes_its_step_along_and_keeps_the_output(self):
+        self.add("a", f"echo attempt; {BLOCK}")
+        process = self.start("a")
+        child = self.blocked_child()
+        process.kill()
+        self.finish(process, -signal.SIGKILL)
+        wait_until(lambda: has_ended(child))
+        (self.build / "go").touch()
+        self.run_long("a")
+        self.assertIn("attempt\nattempt\n", (self.build / "long-results/a.log").read_text())
+
+    def test_a_malformed_record_counts_as_no_result(self):
+        self.add("a", note("a1"))
+        self.run_long("a")
+        path = self.build / "long-results/a.json"
+        for change in ({"passed_steps": None}, {"passed_steps": {}}, {"measured_minutes": "x"}, {"commit": None}):
+            path.write_text(json.dumps(json.loads(path.read_text()) | change))
+            self.run_long("a")
+        self.assertEqual(self.calls(), ["a1"] * 5)
+
     def test_the_time_limit_kills_the_process_group_and_fails(self):
         self.limit_s = 1
         self.add("a", "trap '' TERM; sleep 300 & echo $! >>build/calls; wait")

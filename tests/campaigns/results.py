@@ -39,6 +39,12 @@ class Record:
     passed_steps: dict[str, float] = dataclasses.field(default_factory=dict)  # seconds, by command
     measured_minutes: float | None = None  # of the last pass, on any source
 
+    def is_well_formed(self) -> bool:
+        texts = (self.commit, self.source, self.state, self.reason)
+        return (all(isinstance(text, str) for text in texts) and isinstance(self.passed_steps, dict)
+                and all(isinstance(number, (int, float))
+                        for number in (*self.passed_steps.values(), self.measured_minutes or 0)))
+
     def steps_left(self, campaign: Campaign) -> list[str]:
         return [step for step in campaign.steps if step not in self.passed_steps]
 
@@ -67,9 +73,14 @@ class Results:
     def latest(self, campaign: Campaign) -> Record:
         """The record of any source. A missing or unreadable record means that the campaign has not run."""
         try:
-            return Record(**json.loads((self.directory / f"{campaign.name}.json").read_text()))
+            record = Record(**json.loads((self.directory / f"{campaign.name}.json").read_text()))
         except (FileNotFoundError, ValueError, TypeError):
             return Record()
+        if not record.is_well_formed():
+            return Record()
+        if record.state == "passed" and record.steps_left(campaign):
+            record.state = "pending"
+        return record
 
     def current(self, campaign: Campaign, source: Source) -> Record:
         record = self.latest(campaign)

@@ -9,6 +9,8 @@ from pathlib import Path
 
 POLL_S = 0.02
 GRACE_S = 20.0  # for a test to stop its nodes and remove its mounts
+# Ends the process group $0 once standard input closes, which happens only if the runner is killed.
+GUARD = 'read -r; kill -TERM -- "-$0" && sleep "$1" && kill -KILL -- "-$0"'
 
 
 class Step:
@@ -17,10 +19,12 @@ class Step:
         self.command = command
         self.output = output
         self.started = time.monotonic()
-        with output.open("wb") as file:
+        with output.open("ab") as file:  # a killed runner leaves the previous attempt's output
             self.process = subprocess.Popen(
                 ["bash", "-euo", "pipefail", "-c", command], cwd=tree, env=os.environ | {"PYTHONUNBUFFERED": "1"},
                 stdin=subprocess.DEVNULL, stdout=file, stderr=file, start_new_session=True)
+        self.guard = subprocess.Popen(["bash", "-c", GUARD, str(self.process.pid), str(GRACE_S)], stdin=subprocess.PIPE,
+                                      stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
 
     def signal_group(self, number: int) -> bool:
         """Returns whether the group still has a process."""
@@ -46,3 +50,6 @@ def stop(steps: Sequence[Step]) -> None:
     for step in alive:
         step.signal_group(signal.SIGKILL)
         step.process.wait()
+    for step in steps:
+        step.guard.kill()
+        step.guard.communicate()

@@ -671,6 +671,7 @@ class ClusterTest(unittest.TestCase):
     def own(self, cluster):
         """Closes the cluster after this test, and keeps its directory if the test has failed."""
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
+        self.addCleanup(self._check_retries)  # before the logs are deleted
         return cluster
 
     def keep_running(self, process, log_file):

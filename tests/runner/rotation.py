@@ -10,6 +10,7 @@ the tests with the label `rotating` that belong to other slots.
 import subprocess
 import sys
 from collections.abc import Sequence
+from pathlib import Path
 from typing import NamedTuple
 
 from ctest_listing import names_of_tests, pattern_for
@@ -49,6 +50,8 @@ def tests_of_other_slots(number: int, tests: Sequence[str]) -> list[str]:
 
 
 def main() -> None:
+    if len(sys.argv) < 2 or not Path(sys.argv[1], "CTestTestfile.cmake").exists():
+        sys.exit("usage: rotation.py BUILD_DIR [SLOT], with a build directory that has tests")
     build_dir, *named = sys.argv[1:]
     if named and named[0] not in map(str, SLOTS):
         sys.exit(f"there is no rotation slot '{named[0]}'; choose one from 1 to {len(SLOTS)}")
