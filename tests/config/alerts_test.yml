@@ -508,15 +508,15 @@ tests:
               summary: "No backup has completed in two days"
               runbook: "docs/runbook.md#greybackupmissing"
 
-  - interval: 1m
+  - interval: 15s
     name: a comparison is overdue for all nodes of one cluster, and for one cut-off node of another
     input_series:
       - series: grey_kv_verify_overdue{instance="a", job="overdue"}
-        values: 1x70
+        values: 1x280
       - series: grey_kv_verify_overdue{instance="a", job="cut-off"}
-        values: 1x70
+        values: 1x280
       - series: grey_kv_verify_overdue{instance="b", job="cut-off"}
-        values: 0x70
+        values: 0x280
     alert_rule_test:
       - eval_time: 59m
         alertname: GreyVerifyOverdue

@@ -79,7 +79,9 @@ TEST(FindingsTest, OnlyFaultsCountInGroupsThatDoNotServe) {
 
 TEST(FindingsTest, TheStateDependsOnIdsAndIsCautiousWithoutThem) {
   ClusterView view;
-  view.topology = std::make_shared<Topology>();
+  auto topology = std::make_shared<Topology>();
+  topology->control = std::make_shared<ControlState>();
+  view.topology = topology;
   GroupReport leader;
   const GroupSummary group{.leader = &leader, .voters = 1, .good_voters = 1, .writable = true};
   leader.problem = "any text";
