@@ -28,11 +28,18 @@ def log_bytes(node: AccessNode) -> int:
     return total
 
 
+def has_highest_level(node: AccessNode) -> bool:
+    version = node.document("/v1/version")
+    return bool(version["feature_level"] == version["highest_feature_level"])
+
+
 class CatchUp(ClusterTest):
     def start(self) -> AccessCluster:
         cluster = AccessCluster(3, SHARDS, OPTIONS)
         self.own(cluster)
         cluster.start().wait_healthy(PATIENCE_S)
+        # A new cluster raises its level only while every node runs.
+        wait_until(lambda: all(map(has_highest_level, cluster.nodes)), PATIENCE_S, "the highest feature level")
         return cluster
 
     def assert_recovers(self, cluster: AccessCluster) -> None:

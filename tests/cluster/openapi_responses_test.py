@@ -322,7 +322,8 @@ class Responses(AccessTest):
             client.ok("transferLeadership", {"to": target})
         client.ok("transferLeadership", {"shard": "all", "from": "node-3"})
         client.ok("updateSettings", {"replication_factor": 3, "write_quorum": 2, "read_quorum": 2})
-        client.ok("updateSettings", {"snapshot_rate": 1 << 26, "concurrent_moves": None, "split_size": 0})
+        client.ok("updateSettings", {"snapshot_rate": 1 << 26, "concurrent_moves": None, "split_size": 0,
+                                     "rebuild_after": 3600})
         client.ok("setQuota", {"prefix": "quota/", "bytes": 1000})
         client.ok("setQuota", {"prefix_base64": "/w==", "bytes": 1000})
         client.ok("listQuotas")

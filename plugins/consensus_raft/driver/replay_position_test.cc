@@ -119,7 +119,7 @@ TEST_F(ReplayTest, TheOptionLimitsIt) {
 TEST_F(ReplayTest, TheExcessGoesBeforeWritesAreRefused) {
   begin_outage();
   write(400);
-  for (const uint32_t number : {1U, 2U}) states_[number].disk.free_bytes = 8 * 64 * kMiB;
+  for (const uint32_t number : {1U, 2U}) states_[number].disk.free_bytes = 8 * (64 * kMiB);
   expect_no_excess();
   EXPECT_EQ(nodes_[1]->status(1).no_space, 0);
 }

@@ -101,7 +101,8 @@ void add_drain_blockers(const Member& leaving, const ControlState& state,
 // Obstacles come first, because only a few blockers are shown.
 void add_rebuild_blockers(const Job& job, const ScheduleView& latest, BlockerList* out) {
   std::vector<uint32_t> groups = groups_to_rebuild(*latest.state, latest.seen, job.member);
-  std::ranges::stable_partition(groups, [](uint32_t group) { return group != kControlGroup; });
+  std::stable_partition(groups.begin(), groups.end(),
+                        [](uint32_t group) { return group != kControlGroup; });
   for (const uint32_t group : groups) {
     if (group >= latest.seen.groups.size()) continue;
     const auto [text, kind] = group_obstacle(latest, group);
