@@ -26,7 +26,7 @@ def main():
     assert code == 1, (code, strict)
     named = names(r"^NEVER REACHED: (.*)$", strict)
     need_further_flags = ("sim: combined:", "sim: watch: all shards", "keyspace:", "sim: keyspace:", "sim: focus:",
-                          "encryption:")
+                          "sim: rebuild:", "encryption:")
     required = [mark for mark in marks if not mark.startswith(need_further_flags)]
     assert named == sorted(required + faults), (named, marks, faults)
     code, partial = run(sys.argv[1], "--require-mark", "sim: watch:")
