@@ -35,8 +35,13 @@ TxnAnswer refusal_for(const Operation& answer) {
 class CommitAttempt {
  public:
   CommitAttempt(TxnJob* job, TxnId id, uint64_t age, PartRole role,
-                uint64_t step_limit_ns = UINT64_MAX)
-      : job_(job), id_(id), age_(age), role_(role), step_limit_ns_(step_limit_ns) {}
+                uint64_t step_limit_ns = UINT64_MAX, uint32_t known_level = 0)
+      : job_(job),
+        id_(id),
+        age_(age),
+        role_(role),
+        step_limit_ns_(step_limit_ns),
+        known_level_(known_level) {}
 
   Async<TxnAnswer> run();
   // It has failed without writing, and another attempt may succeed.
@@ -46,6 +51,9 @@ class CommitAttempt {
 
  private:
   size_t home() const { return plan_->parts().size() - 1; }
+  uint32_t level() const {
+    return std::max<uint32_t>(known_level_, router_->current_topology()->control->cluster.level);
+  }
   TxnPart part_for(size_t index, CommandType type) const;
   Buffer prepare_command(size_t index, uint64_t epoch) const;
   Buffer commit_command() const;
@@ -64,6 +72,7 @@ class CommitAttempt {
   const uint64_t age_;
   const PartRole role_;  // of its prepares
   const uint64_t step_limit_ns_;
+  const uint32_t known_level_;  // is active, although this node may not have applied it yet
   std::vector<Participant> participants_;  // that hold its locks, or may
   uint64_t reply_bytes_ = 0;
   std::optional<TxnAnswer> refusal_;  // a prepare has failed
@@ -118,8 +127,7 @@ TxnPart CommitAttempt::part_for(size_t index, CommandType type) const {
   part.shards = static_cast<uint32_t>(plan_->parts().size());
   part.result_bytes = plan_->result_bytes();
   part.holds_locks = home() > (type == CommandType::prepare ? 1U : 0U);
-  part.defers_ttls = type == CommandType::prepare &&
-                     router_->current_topology()->control->cluster.level >= kDeferredTtlLevel;
+  part.defers_ttls = type == CommandType::prepare && level() >= kDeferredTtlLevel;
   return part;
 }
 
@@ -143,8 +151,7 @@ Buffer CommitAttempt::commit_command() const {
       part.others_fail.at(index_of(branch)) |= plan_->fails(i, branch, job_->replies[i]);
     }
   }
-  if (job_->settings.recalls_results &&
-      router_->current_topology()->control->cluster.level >= kRecalledResultsLevel) {
+  if (job_->settings.recalls_results && level() >= kRecalledResultsLevel) {
     for (const Branch branch : {Branch::then, Branch::otherwise}) {
       part.recalled.at(index_of(branch)) = plan_->recalled(branch, job_->replies);
     }
@@ -276,7 +283,8 @@ Async<TxnAnswer> attempt_txn(TxnJob* job, uint64_t age, uint64_t step_limit_ns) 
   Router* router = job->router;
   job->replies = std::vector<PartReply>(job->plan->parts().size());
   const TxnId id = router->txn_shared()->next_id(router->current_topology()->own_number);
-  CommitAttempt attempt(job, id, age, PartRole::plain, step_limit_ns);
+  // The node that sent the transaction to this combiner has seen the level of shared commits.
+  CommitAttempt attempt(job, id, age, PartRole::plain, step_limit_ns, kCombineLevel);
   TxnAnswer answer = co_await attempt.run();
   co_return std::move(answer);
 }
