@@ -2,6 +2,7 @@
 
 #include <boost/json/parse.hpp>
 
+#include "access/secrets.h"
 #include "combined/redis_call.h"
 #include "grey/glue/mark.h"
 #include "single_response.h"
@@ -44,9 +45,12 @@ void TokenOperator::change(const std::string& action, const std::string& argumen
 
 void TokenOperator::create_token() {
   const std::string name = "token-" + std::to_string(++tokens_);
-  change("tokens/create", R"({"roles":["admin"],"name":")" + name + R"("})",
-         [=, this](const boost::json::object& token) {
-           const std::string secret(token.at("secret").as_string());
+  // A node's own secrets are random, and would change the size of compressed snapshots.
+  const std::string secret = std::string(kSecretPrefix) + kv::to_hex(kv::sha256(name));
+  change("tokens/create",
+         R"({"roles":["admin"],"name":")" + name + R"(","secret_sha256":")" +
+             kv::to_hex(kv::sha256(secret)) + R"("})",
+         [=, this](const boost::json::object&) {
            try_token(secret, [=, this](bool wrote) {
              if (wrote) GREY_MARK("sim: combined: a client writes with a token");
              revoke_token(name, secret);
