@@ -159,6 +159,8 @@ void RebuildScript::flap(uint32_t node) {
 }
 
 void RebuildScript::lose_control_quorum() {
+  await("a countdown to be stored",
+        [&] { return kv::outages_of(cluster_->members_judge().state()).contains(victim_); });
   GREY_MARK("sim: rebuild: the control group loses its quorum");
   const std::set<uint32_t> voters = cluster_->members_judge().voters_of(0);
   std::vector<uint32_t> stopped;
