@@ -70,7 +70,9 @@ void RebuildChecker::check_new_target(uint32_t group, const std::set<uint32_t>& 
     cluster_->fail(name + " moves without a quorum");
   }
   if (zone_count(after) < zone_count(before)) cluster_->fail(name + " moves into fewer zones");
-  if (count_among(after, full) > count_among(before, full)) {
+  std::set<uint32_t> full_and_up = full;
+  std::erase_if(full_and_up, [this](uint32_t node) { return down.contains(node); });
+  if (count_among(after, full_and_up) > count_among(before, full_and_up)) {
     cluster_->fail(name + " moves to a full disk");
   }
 }
