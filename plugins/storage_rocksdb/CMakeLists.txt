@@ -22,7 +22,7 @@ grey_add_plugin(storage_rocksdb ENTRY plugin.cc
           encryption/file_inventory.cc encryption/live_manifest.cc encryption/rocks_encryption.cc
           rocks_flush_marker.cc rocks_open_check.cc rocks_slowdown.cc
           rocks_flushed_keys.cc rocks_garbage_survey.cc rocks_merge_choice.cc rocks_table_samples.cc
-          rocks_verify_runs.cc
+          rocks_verify_runs.cc rocks_direct_reads.cc
   LIBRARIES grey::common OpenSSL::Crypto PkgConfig::XXHASH
             $<IF:$<TARGET_EXISTS:RocksDB::rocksdb-shared>,RocksDB::rocksdb-shared,RocksDB::rocksdb>)
 

@@ -53,7 +53,7 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "integer",
           .allowed = "64..1000000",
           .documentation = "Maximum open table files, capped at one eighth of the file descriptor "
-                           "limit. With direct I/O, files read for a snapshot are opened twice. "
+                           "limit. A table can take up to three descriptors. "
                            "Default: one per MiB of runtime.memory, from 4096 to 32768."},
      }});
 

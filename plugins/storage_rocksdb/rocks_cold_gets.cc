@@ -12,7 +12,7 @@ namespace grey::rocks {
 namespace {
 
 constexpr uint64_t kAmpleMemoryBytes = 1 << 30;
-constexpr size_t kGetsPerBatch = 32;
+constexpr size_t kGetsPerBatch = DirectReads::kMaxBlocks;
 constexpr uint64_t kHeldValueBytes = 1 << 20;  // more is returned before the batch ends
 constexpr int kPrefetchesPerGet = 3;           // a filter, an index and a data block
 
@@ -28,7 +28,7 @@ struct ColdGet final : ValueSink {
   Buffer key;
   ValueDone* done;
   MissedBlock missed;
-  int prefetches = 1;
+  int prefetches = missed.size != 0 ? 1 : 0;
   Status status = make_status(StatusCode::busy, "the worker queue is full");
   Buffer found;
 };
@@ -37,7 +37,7 @@ struct ColdGet final : ValueSink {
 
 class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
  public:
-  Batch(Loop* loop, const ColdGets* owner)
+  Batch(Loop* loop, ColdGets* owner)
       : loop_(loop), owner_(owner), workers_(owner->host_->workers()), engine_(owner->engine_) {}
 
   [[nodiscard]] bool accepts_more() const { return !started_ && waiting_.size() < kGetsPerBatch; }
@@ -49,29 +49,36 @@ class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
   }
 
  private:
+  // In rounds, each of which fetches one block for every get.
   void read() {
-    for (const ColdGet& get : waiting_) get.missed.prefetch();
     while (!waiting_.empty()) {
-      ColdGet get = std::move(waiting_.front());
-      waiting_.pop_front();
-      advance(std::move(get));
-      if (finished_bytes_ < kHeldValueBytes && !waiting_.empty()) continue;
-      respond(&finished_);
-      finished_bytes_ = 0;
+      std::deque<ColdGet> round = std::exchange(waiting_, {});
+      std::vector<MissedBlock*> blocks;
+      blocks.reserve(round.size());
+      for (ColdGet& get : round) blocks.push_back(&get.missed);
+      owner_->reads_.fetch(blocks);
+      for (ColdGet& get : round) {
+        advance(std::move(get));
+        if (finished_bytes_ >= kHeldValueBytes) respond_to_finished();
+      }
+      respond_to_finished();
     }
   }
 
+  void respond_to_finished() {
+    if (!finished_.empty()) respond(&finished_);
+    finished_bytes_ = 0;
+  }
+
   void advance(ColdGet get) {
-    // Waiting for a block that is on its way lets the blocks of the other gets arrive too.
     const AwaitedBlock awaited(&get.missed);
-    const bool waits = waiting_.empty() || get.prefetches == kPrefetchesPerGet;
+    const bool waits = get.prefetches == kPrefetchesPerGet;
     get.status = engine_->get(get.partition, get.key.view(), !waits, &get);
     if (get.status.code != StatusCode::would_block) {
       finished_bytes_ += get.found.size();
       finished_.push_back(std::move(get));
     } else if (std::optional<MissedBlock> next = take_missed_block()) {
       get.missed = std::move(*next);
-      get.missed.prefetch();
       ++get.prefetches;
       waiting_.push_back(std::move(get));
     } else {  // a large value or a closed table
@@ -86,7 +93,7 @@ class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
   }
 
   Loop* const loop_;
-  const ColdGets* const owner_;
+  ColdGets* const owner_;
   Workers* const workers_;
   RocksEngine* const engine_;
   bool started_ = false;  // loop only
@@ -101,6 +108,7 @@ ColdGets::ColdGets(Host* host, RocksEngine* engine)
       engine_(engine),
       has_little_memory_(host->config()->size_bytes("runtime.memory", kAmpleMemoryBytes) <
                          kAmpleMemoryBytes),
+      reads_(host->config()->size_bytes("runtime.memory", kAmpleMemoryBytes)),
       gathering_(host->loop_count()) {}
 
 // A large value is held up to three times while it is read, so a small node reads one at a time.
@@ -115,17 +123,14 @@ void ColdGets::get_alone(Loop* loop, uint32_t partition, Buffer key, ValueDone* 
 }
 
 void ColdGets::submit(Loop* loop, uint32_t partition, ByteView key, ValueDone* done) {
-  std::optional<MissedBlock> missed = take_missed_block();
-  if (!missed || !loop->is_current()) {
-    return get_alone(loop, partition, Buffer::copy_of(key), done);
-  }
+  if (!loop->is_current()) return get_alone(loop, partition, Buffer::copy_of(key), done);
   std::shared_ptr<Batch>& batch = gathering_[loop->index()];
   if (!batch || !batch->accepts_more()) {
     batch = std::make_shared<Batch>(loop, this);
     auto start = [batch] { batch->start(); };
     loop->defer(TurnPhase::flush, new OnceTask<decltype(start)>(std::move(start)));
   }
-  batch->add({partition, key, done, std::move(*missed)});
+  batch->add({partition, key, done, take_missed_block().value_or(MissedBlock{})});
 }
 
 }  // namespace grey::rocks

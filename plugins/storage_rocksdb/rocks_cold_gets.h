@@ -10,6 +10,7 @@
 
 #include "grey/glue/plugin.h"
 #include "grey/storage.h"
+#include "rocks_direct_reads.h"
 #include "rocks_engine.h"
 
 namespace grey::rocks {
@@ -18,7 +19,7 @@ class ColdGets {
  public:
   ColdGets(Host* host, RocksEngine* engine);
 
-  // See Storage::submit_get. Batches the get if this thread's latest lookup missed a small block.
+  // See Storage::submit_get. It starts with the block that this thread's latest lookup has missed.
   void submit(Loop* loop, uint32_t partition, ByteView key, ValueDone* done);
 
  private:
@@ -29,6 +30,7 @@ class ColdGets {
   Host* const host_;
   RocksEngine* const engine_;
   const bool has_little_memory_;
+  DirectReads reads_;
   std::vector<std::shared_ptr<Batch>> gathering_;  // by loop, and used only on that loop
 };
 

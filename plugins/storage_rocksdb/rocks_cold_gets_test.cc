@@ -118,5 +118,28 @@ TEST_F(ColdGetsTest, ALookupWaitsForTheAwaitedBlock) {
   EXPECT_TRUE(status.ok());
 }
 
+TEST_F(ColdGetsTest, ABlockEntersThePageCacheWhenItIsMissedAgain) {
+  Get get;
+  ASSERT_EQ(engine_.get(0, view_of(key_of(10'500)), true, &get).code, StatusCode::would_block);
+  const MissedBlock missed = take_missed_block().value_or(MissedBlock{});
+  const auto file = missed.file.lock();
+  ASSERT_TRUE(file);
+  if (file->direct_descriptor() < 0) GTEST_SKIP() << "no direct I/O";
+  DirectReads reads(64 << 20);
+  const auto fetch = [&] {
+    MissedBlock block = missed;
+    MissedBlock* const blocks[] = {&block};
+    reads.fetch(blocks);
+    return block.bytes;
+  };
+  const std::string bytes = fetch();
+  if (bytes.empty()) GTEST_SKIP() << "no asynchronous I/O, or the disk has larger sectors";
+  EXPECT_EQ(bytes.size(), missed.size);
+  EXPECT_FALSE(file->contain(missed.offset, missed.size));
+  EXPECT_EQ(fetch(), "");
+  EXPECT_TRUE(
+      host_.fake_loop().run_until([&] { return file->contain(missed.offset, missed.size); }));
+}
+
 }  // namespace
 }  // namespace grey::rocks

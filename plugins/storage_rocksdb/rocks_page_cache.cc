@@ -41,7 +41,13 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   rocksdb::IOStatus Read(uint64_t offset, size_t size, const rocksdb::IOOptions& options,
                          rocksdb::Slice* result, char* scratch,
                          rocksdb::IODebugContext* debug) const override {
-    if (non_blocking && (non_blocking->read || !may_read(offset, size))) {
+    const bool is_awaited =
+        awaited_block && awaited_block->offset == offset && awaited_block->file.lock() == resident_;
+    if (is_awaited && awaited_block->bytes.size() == size) {
+      *result = {scratch, awaited_block->bytes.copy(scratch, size)};
+      return rocksdb::IOStatus::OK();
+    }
+    if (non_blocking && (non_blocking->read || !(is_awaited || resident_->contain(offset, size)))) {
       if (!non_blocking->read && resident_->covers(offset, size))
         missed_block = MissedBlock{resident_, offset, size};
       non_blocking->read = true;
@@ -55,12 +61,6 @@ class Table final : public rocksdb::FSRandomAccessFileOwnerWrapper {
   }
 
  private:
-  bool may_read(uint64_t offset, size_t size) const {
-    const bool awaited =
-        awaited_block && awaited_block->offset == offset && awaited_block->file.lock() == resident_;
-    return awaited || resident_->contain(offset, size);
-  }
-
   void open() const {
     file_ = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
     if (file_ < 0) return;

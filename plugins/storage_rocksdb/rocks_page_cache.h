@@ -52,7 +52,8 @@ class NonBlockingReads {
   Refused refused_;
 };
 
-// While it lives, this thread's NonBlockingReads wait for one block, which has been prefetched.
+// While it lives, this thread's reads use one block that has been fetched, or wait for its
+// prefetch.
 class AwaitedBlock {
  public:
   explicit AwaitedBlock(const MissedBlock* block);

@@ -35,7 +35,7 @@ bool reports_missing_pages(int file) {
 
 }  // namespace
 
-ResidentPages::ResidentPages(const std::string& path) {
+ResidentPages::ResidentPages(const std::string& path) : path_(path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return;
   struct stat facts {};
@@ -51,6 +51,7 @@ ResidentPages::ResidentPages(const std::string& path) {
 }
 
 ResidentPages::~ResidentPages() {
+  if (direct_ >= 0) ::close(direct_);
   if (mapping_) ::munmap(mapping_, file_bytes_);
 }
 
@@ -73,8 +74,10 @@ void ResidentPages::prefetch(uint64_t offset, size_t size) const {
   (void)::madvise(mapping_ + offset - before, before + size, MADV_WILLNEED);
 }
 
-void MissedBlock::prefetch() const {
-  if (const auto pages = file.lock()) pages->prefetch(offset, size);
+int ResidentPages::direct_descriptor() const {
+  std::call_once(opened_,
+                 [this] { direct_ = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC | O_DIRECT); });
+  return direct_;
 }
 
 }  // namespace grey::rocks

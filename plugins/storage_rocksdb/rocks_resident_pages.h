@@ -6,12 +6,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <string>
 
 namespace grey::rocks {
 
-// Maps the file but never touches the mapping, and keeps no descriptor. If the file cannot be
-// opened or mapped, no page counts as resident. Any thread.
+// Maps the file but never touches the mapping. If the file cannot be opened or mapped, no page
+// counts as resident. Any thread.
 class ResidentPages {
  public:
   static constexpr size_t kLargestRange = 64 << 10;
@@ -27,8 +28,16 @@ class ResidentPages {
   [[nodiscard]] bool covers(uint64_t offset, size_t size) const;
   // Starts reading a covered range into the page cache. May block while the disk's queue is full.
   void prefetch(uint64_t offset, size_t size) const;
+  // For direct I/O, opened by the first call, which may block. Negative if that has failed.
+  [[nodiscard]] int direct_descriptor() const;
+  // Differs between files, and stays when one is opened again.
+  [[nodiscard]] uint64_t id() const { return id_; }
 
  private:
+  const std::string path_;
+  const uint64_t id_ = std::hash<std::string>()(path_);
+  mutable std::once_flag opened_;
+  mutable int direct_ = -1;
   char* mapping_ = nullptr;
   uint64_t file_bytes_ = 0;  // 0 without a mapping
 };
@@ -38,8 +47,7 @@ struct MissedBlock {
   std::weak_ptr<const ResidentPages> file;
   uint64_t offset = 0;
   size_t size = 0;
-
-  void prefetch() const;
+  std::string bytes = {};  // once it has been read past the page cache
 };
 
 }  // namespace grey::rocks
