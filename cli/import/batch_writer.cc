@@ -17,8 +17,6 @@
 namespace greyctl {
 namespace {
 
-constexpr size_t kBatchBytes = 512 << 10;  // Of keys and values.
-
 std::string batch_body(std::span<const ImportRecord> records) {
   std::string body = R"({"ops":[)";
   for (const ImportRecord& record : records) {
@@ -63,14 +61,8 @@ HttpRequest put_request(const Api& api, const ImportRecord& record) {
           .body = record.value};
 }
 
-void BatchWriter::add(ImportRecord record) {
-  const size_t bytes = record.key.size() + record.value.size();
-  if (pending_.size() >= batch_records_ || pending_bytes_ + bytes > kBatchBytes) flush();
-  pending_bytes_ += bytes;
-  pending_.push_back(std::move(record));
-}
-
-void BatchWriter::flush() {
+void BatchWriter::write(std::vector<ImportRecord> records) {
+  pending_ = std::move(records);
   find_leased_keys();
   const auto is_leased = [this](const auto& record) { return leased_.contains(record.key); };
   while (!pending_.empty()) {
@@ -78,7 +70,6 @@ void BatchWriter::flush() {
     const size_t count = std::min(static_cast<size_t>(plain), batch_records_);
     api_.retry([&] { count <= 1 ? send_single() : send_batch(count); });
   }
-  pending_bytes_ = 0;
 }
 
 // A key whose own TTL happens to equal the record's is included, which changes nothing.
@@ -143,10 +134,10 @@ void BatchWriter::send_single() {
   const ImportRecord& record = pending_[0];
   const bool is_leased = leased_.contains(record.key);
   if (is_leased && send_keeping_lease(record)) {
-    ++written_;
+    ++counts_.written;
   } else if (send_plain(record)) {
-    ++written_;
-    if (is_leased) ++detached_;
+    ++counts_.written;
+    if (is_leased) ++counts_.detached;
   }
   if (uncertain_records_ > 0) --uncertain_records_;
   pending_.erase(pending_.begin());
@@ -156,14 +147,16 @@ void BatchWriter::send_single() {
 void BatchWriter::send_batch(size_t count) {
   HttpResponse response;
   try {
-    response = call({.method = "POST",
-                     .target = "/v1/batch?" + api_.timeout_parameter(),
-                     .headers = {{"Content-Type", "application/json"}},
-                     .body = batch_body(std::span(pending_).first(count))},
-                    count);
+    response = call(
+        {.method = "POST",
+         .target = (is_bulk_ ? "/v1/batch?bulk=true&" : "/v1/batch?") + api_.timeout_parameter(),
+         .headers = {{"Content-Type", "application/json"}},
+         .body = batch_body(std::span(pending_).first(count))},
+        count);
   } catch (const Failure& failure) {
     const auto* refusal = dynamic_cast<const ResponseFailure*>(&failure);
     if (failure.passes() || (refusal != nullptr && refusal->status() == 507)) throw;
+    if (refusal != nullptr && refusal->status() == 400 && std::exchange(is_bulk_, false)) return;
     // Halving finds a size within limits.batch, or the record that the node rejects.
     batch_records_ = count / 2;
     return;
@@ -195,7 +188,7 @@ void BatchWriter::send_batch(size_t count) {
     }
   }
   const size_t acknowledged = pending_.size() - remaining.size();
-  written_ += acknowledged - skipped;
+  counts_.written += acknowledged - skipped;
   pending_ = std::move(remaining);
   if (first_error == nullptr) return;
   const Failure failure = failure_of_put(*first_error);

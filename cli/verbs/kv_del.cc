@@ -71,6 +71,7 @@ bool confirm_deletion(Context& context, const std::string& prefix) {
 struct DeleteTally {
   uint64_t keys = 0;
   bool is_lower_bound = false;  // A request had an unknown outcome.
+  std::string cursor;
 };
 
 uint64_t deleted_before(const Failure& failure) {
@@ -83,13 +84,22 @@ uint64_t deleted_before(const Failure& failure) {
 
 // Returns whether keys may remain. A transient failure after progress is not thrown, so that the
 // next request gets a new retry period.
-bool delete_step(Api& api, const std::string& target, DeleteTally& tally) {
+bool delete_step(Api& api, const std::string& prefix_target, DeleteTally& tally) {
+  const std::string target =
+      prefix_target + (tally.cursor.empty() ? "" : "&cursor=" + percent_encode(tally.cursor));
   try {
     const boost::json::value step = parse_document(
         api.call({.method = "DELETE", .target = target, .headers = {}, .body = ""}).body);
+    if (member(step, "next") != nullptr) tally.cursor = field(step, "next");
     tally.keys += count_field(step, "deleted");
     return is_true(step, "more");
   } catch (const Failure& failure) {
+    // Nodes before version 0.5.0 reject a cursor.
+    const auto* refusal = dynamic_cast<const ResponseFailure*>(&failure);
+    if (refusal != nullptr && refusal->status() == 400 && !tally.cursor.empty()) {
+      tally.cursor.clear();
+      return true;
+    }
     const uint64_t deleted = deleted_before(failure);
     tally.keys += deleted;
     tally.is_lower_bound = tally.is_lower_bound || failure.is_uncertain();

@@ -4,7 +4,7 @@
 #include "api_failure.h"
 #include "context.h"
 #include "failure.h"
-#include "import/batch_writer.h"
+#include "import/import_pipeline.h"
 #include "import/staged_import.h"
 #include "verbs/verbs.h"
 
@@ -13,7 +13,7 @@ namespace {
 
 // A failure of the cluster, with the record to continue from.
 Failure interrupted_import(const Failure& failure, const ImportSource& source,
-                           const BatchWriter& writer) {
+                           const ImportPipeline& writer) {
   const bool may_have_written = writer.written() > 0 || writer.is_uncertain();
   std::string message = may_have_written ? without_no_change_claim(failure) : failure.what();
   if (const ImportRecord* record = writer.first_pending()) {
@@ -27,7 +27,7 @@ Failure interrupted_import(const Failure& failure, const ImportSource& source,
 
 // Writes each record as it is read, and returns their number. Without a writer, it only reads.
 uint64_t import_records(const ImportOptions& options, ImportSource& source, RecordFilter& filter,
-                        ImportReport& report, BatchWriter* writer) {
+                        ImportReport& report, ImportPipeline* writer) {
   report.begin_phase(writer != nullptr ? "Imported" : "Checked");
   uint64_t keys = 0;
   ImportNotes notes;
@@ -62,7 +62,7 @@ uint64_t import_records(const ImportOptions& options, ImportSource& source, Reco
 
 uint64_t run_streaming_import(Context& context, const ImportOptions& options, ImportSource& source,
                               RecordFilter& filter, ImportReport& report) {
-  std::optional<BatchWriter> writer;
+  std::optional<ImportPipeline> writer;
   if (!options.dry_run) writer.emplace(context.api(), report.invalid_record_sink());
   try {
     return import_records(options, source, filter, report, writer ? &*writer : nullptr);

@@ -15,11 +15,7 @@ namespace {
 constexpr std::string_view kVerbNames[] = {"get", "put", "delete", "add", "append", "touch"};
 constexpr char kVerbs[] = "put, get, delete (transactions also allow add, append and touch)";
 constexpr size_t kMaxUnderWay = 1024;
-
-// What operations take in memory beside their keys and values, here and in the service.
-uint64_t bookkeeping_bytes(uint64_t operations) {
-  return operations * 384 + std::min<uint64_t>(operations, kMaxUnderWay) * 1024;
-}
+constexpr size_t kMaxBulkUnderWay = 4096;
 
 std::string_view to_view(const boost::json::string& text) {
   return {text.data(), text.size()};
@@ -145,7 +141,17 @@ std::optional<std::vector<BatchOperation>> parse_batch(ByteView body, std::strin
 BatchExchange::BatchExchange(const ApiContext* context, Loop* loop, Buffer body)
     : context_(context), loop_(loop), body_(std::move(body)), gets_(context->max_batch_bytes) {}
 
+size_t BatchExchange::max_under_way() const {
+  return pages_ ? kMaxBulkUnderWay : kMaxUnderWay;
+}
+
+// What operations take in memory beside their keys and values, here and in the service.
+uint64_t BatchExchange::bookkeeping_bytes(uint64_t operations) const {
+  return operations * 384 + std::min<uint64_t>(operations, max_under_way()) * 1024;
+}
+
 void BatchExchange::run() {
+  if (is_bulk) pages_.emplace(context_, loop_);
   const uint64_t timeout_ns = timeout_ms * 1'000'000;
   deadline_ns_ = loop_->now_ns() + timeout_ns;
   if (!context_->memory) return parse_and_start();
@@ -179,13 +185,16 @@ void BatchExchange::parse_and_start() {
 
 // Gets are paced so that few are still in flight when the response is full or the time is over.
 bool BatchExchange::may_submit(const BatchOperation& op) const {
-  if (under_way_ >= kMaxUnderWay || keys_under_way_.contains(op.key.text())) return false;
+  if (under_way_ >= max_under_way() || keys_under_way_.contains(op.key.text())) return false;
   return op.verb != KvTxnVerb::get || gets_.room(result_bytes_) != 0;
 }
 
+// A bulk batch proceeds in rounds, because a page is only as large as what is submitted together.
 void BatchExchange::advance() {
+  if (pages_ && under_way_ > 0) return;
   give_up_rest();
   while (next_ < operations_.size() && may_submit(operations_[next_])) submit(next_++);
+  if (pages_) pages_->submit();
   if (next_ < operations_.size() || under_way_ > 0) return;
   std::string text = "{\"results\":[";
   text.reserve(result_bytes_ + results_.size() + 32);
@@ -231,6 +240,8 @@ void BatchExchange::submit(size_t index) {
   if (op.verb == KvTxnVerb::get) gets_.begin();
   keys_under_way_.insert(op.key.text());
   if (op.lease) return submit_leased_put(context_->txns, loop_, request, *op.lease, &step);
+  const bool is_plain_put = op.verb == KvTxnVerb::put && op.condition == KvCondition::none;
+  if (pages_ && is_plain_put) return pages_->add(request, &step);
   context_->kv->submit(loop_, &request, &step);
 }
 

@@ -13,6 +13,7 @@
 #include "grey/glue/answer_forecast.h"
 #include "grey/kv_txn.h"
 #include "lease_id.h"
+#include "paged_writes.h"
 
 namespace grey::http {
 
@@ -47,6 +48,7 @@ class BatchExchange final : public Exchange {
   BatchExchange(const ApiContext* context, Loop* loop, Buffer body);
 
   uint64_t timeout_ms = 5000;
+  bool is_bulk = false;  // the unconditional puts of a shard may share a log entry
 
  private:
   // One operation under way.
@@ -58,6 +60,8 @@ class BatchExchange final : public Exchange {
 
   void run() override;
   void parse_and_start();
+  size_t max_under_way() const;
+  uint64_t bookkeeping_bytes(uint64_t operations) const;
   void advance();
   void give_up_rest();
   void submit(size_t index);
@@ -74,6 +78,7 @@ class BatchExchange final : public Exchange {
   std::vector<std::string> results_;  // as JSON
   uint64_t result_bytes_ = 0;
   AnswerForecast gets_;
+  std::optional<PagedWrites> pages_;  // of a bulk batch
   MemoryHold bookkeeping_;
   size_t next_ = 0;
   size_t under_way_ = 0;

@@ -63,7 +63,7 @@ ExchangePtr make_kv(Call& call, const KvRequest& request, Buffer value,
 }
 
 // Combines prefix, start, end and cursor into one range.
-bool read_bounds(Call& call, bool count_only, RangeParameters* range) {
+bool read_bounds(Call& call, std::string_view purpose, RangeParameters* range) {
   const auto text = [&](const char* name) {
     const std::string* value = call.target->find(name);
     return value ? *value : std::string();
@@ -82,7 +82,7 @@ bool read_bounds(Call& call, bool count_only, RangeParameters* range) {
     range->fingerprint.append(text(name)).push_back('\0');
   }
   // Appended only when used, so that plain cursors stay valid on nodes of other versions.
-  if (count_only) range->fingerprint.append("count");
+  range->fingerprint.append(purpose);
   if (!range->separator.empty()) range->fingerprint.append("separator=").append(range->separator);
   const std::string* cursor = call.target->find("cursor");
   if (!cursor) return true;
@@ -104,9 +104,10 @@ ExchangePtr over_many_keys(const Call& call, ExchangePtr exchange) {
 }
 
 // These can run for seconds, but their responses are small and must not hold up large ones.
-template <typename Walk>
-ExchangePtr make_bulk(const Call& call, const char* operation, RangeParameters range) {
-  auto exchange = std::make_shared<Walk>(call.context, call.loop, std::move(range));
+template <typename Walk, typename... More>
+ExchangePtr make_bulk(const Call& call, const char* operation, RangeParameters range,
+                      const More&... more) {
+  auto exchange = std::make_shared<Walk>(call.context, call.loop, std::move(range), more...);
   exchange->operation = operation;
   exchange->access = Access::everything;
   exchange->max_queued_ns = max_queued_ns(call);
@@ -171,7 +172,7 @@ ExchangePtr list_keys(Call& call) {
   if (count_only && (call.target->find("limit") || !range.separator.empty())) {
     return bad_request("count_only cannot be combined with limit or separator");
   }
-  if (!read_bounds(call, count_only, &range)) return bad_request(call.error);
+  if (!read_bounds(call, count_only ? "count" : "", &range)) return bad_request(call.error);
   range.timeout_ms = call.timeout_ms;
   if (count_only) return make_bulk<CountExchange>(call, "count", std::move(range));
   return over_many_keys(call,
@@ -187,7 +188,7 @@ ExchangePtr delete_prefix(Call& call) {
   }
   bool all = false;
   RangeParameters range;
-  if (!call.read_boolean("all", &all) || !read_bounds(call, false, &range)) {
+  if (!call.read_boolean("all", &all) || !read_bounds(call, "delete", &range)) {
     return bad_request(call.error);
   }
   if (range.prefix_size == 0 && !all) {
@@ -195,12 +196,13 @@ ExchangePtr delete_prefix(Call& call) {
   }
   // The service checks each key. This check keeps a client that may write only a part of the prefix
   // from deleting that part before it is denied.
+  const std::string prefix = range.prefix_size == 0 ? "" : *call.target->find("prefix");
   if (const auto denial = check_permission(call.context->caller, KvPermission::write_key,
-                                           call.operation, false, range.start)) {
+                                           call.operation, false, prefix)) {
     return fixed(kv_error_response(denial->code, denial->message));
   }
   range.timeout_ms = call.timeout_ms;
-  return make_bulk<PrefixDeleteExchange>(call, call.operation, std::move(range));
+  return make_bulk<PrefixDeleteExchange>(call, call.operation, std::move(range), prefix);
 }
 
 ExchangePtr run_batch(Call& call) {
@@ -210,8 +212,11 @@ ExchangePtr run_batch(Call& call) {
   if (call.request->if_match || call.request->if_none_match) {
     return bad_request("a batch cannot use conditional headers; set if_match per operation");
   }
+  bool bulk = false;
+  if (!call.read_boolean("bulk", &bulk)) return bad_request(call.error);
   auto exchange =
       std::make_shared<BatchExchange>(call.context, call.loop, std::move(call.request->body));
+  exchange->is_bulk = bulk;
   exchange->timeout_ms = call.timeout_ms;
   return over_many_keys(call, std::move(exchange));
 }

@@ -4,10 +4,13 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
+#include "cursor.h"
+
 namespace grey::http {
 namespace {
 
 constexpr uint32_t kDeleteStepKeys = 1000;
+constexpr uint32_t kPagedDeleteFactor = 4;  // a delete in a page costs this much less
 constexpr uint64_t kDeleteStepBytes = 256 << 10;
 
 // The failed operation changed nothing, and may succeed later.
@@ -36,7 +39,9 @@ void PrefixDeleteExchange::start() {
 
 uint32_t PrefixDeleteExchange::step_keys() const {
   const auto service = ranges();
-  return service ? std::min(kDeleteStepKeys, service->delete_batch_size()) : kDeleteStepKeys;
+  const uint32_t keys =
+      service ? std::min(kDeleteStepKeys, service->delete_batch_size()) : kDeleteStepKeys;
+  return writes_.forms_pages() ? kPagedDeleteFactor * keys : keys;
 }
 
 void PrefixDeleteExchange::read_next() {
@@ -50,7 +55,8 @@ void PrefixDeleteExchange::page_read(std::span<const KvItem> items, bool more) {
   in_flight_ = std::min<size_t>(items.size(), step_keys());
   more_ = more || in_flight_ < items.size();
   items = items.first(in_flight_);
-  range_.advance_past(text_of(items.back().key));
+  step_end_ = text_of(items.back().key);
+  range_.advance_past(step_end_);
   audit_.begin_step(more_);
   KvRequest request = {};
   request.struct_size = sizeof(request);
@@ -61,8 +67,9 @@ void PrefixDeleteExchange::page_read(std::span<const KvItem> items, bool more) {
     bytes += item.key.size;
     const Buffer name = Buffer::copy_of(item.key);
     request.key = name.ref();
-    context_->kv->submit(loop_, &request, this);
+    writes_.add(request, this);
   }
+  writes_.submit();
   if (bytes > told_bytes()) hold(bytes - told_bytes());
 }
 
@@ -80,6 +87,7 @@ void PrefixDeleteExchange::done(const KvResponse* response) noexcept {
     failure_message_ = response->message;
   }
   if (--in_flight_ > 0) return;
+  if (failure_ == KvCode::ok) deleted_until_ = std::move(step_end_);
   failure_ == KvCode::ok&& more_&& may_continue() ? read_next() : respond();
 }
 
@@ -101,7 +109,11 @@ void PrefixDeleteExchange::respond() {
                                            (deleted > 0 ? progress : "") + failure_message_));
   }
   document.emplace("deleted", deleted);
-  document.emplace("more", more_ || failure_ != KvCode::ok);
+  const bool more = more_ || failure_ != KvCode::ok;
+  document.emplace("more", more);
+  if (more && !deleted_until_.empty()) {
+    document.emplace("next", encode_cursor(range_.fingerprint, deleted_until_));
+  }
   if (range_.warning) document.emplace("warning", range_.warning);
   finish(json_response(status, boost::json::serialize(document) + "\n"));
 }

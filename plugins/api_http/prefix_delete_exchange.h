@@ -3,13 +3,17 @@
 #define GREY_PLUGINS_API_HTTP_PREFIX_DELETE_EXCHANGE_H_
 
 #include "grey/common/kv_audit.h"
+#include "paged_writes.h"
 #include "range_walk.h"
 
 namespace grey::http {
 
 class PrefixDeleteExchange final : public RangeWalk, private KvDone {
  public:
-  using RangeWalk::RangeWalk;
+  PrefixDeleteExchange(const ApiContext* context, Loop* loop, RangeParameters range,
+                       std::string prefix)
+      : RangeWalk(context, loop, std::move(range)),
+        audit_(context->caller, "delete_prefix", std::move(prefix)) {}
 
  private:
   void start() override;
@@ -20,7 +24,10 @@ class PrefixDeleteExchange final : public RangeWalk, private KvDone {
   void read_next();
   void respond();
 
-  BulkDeleteAudit audit_{context_->caller, "delete_prefix", range_.start};
+  BulkDeleteAudit audit_;
+  PagedWrites writes_{context_, loop_};
+  std::string step_end_;       // the last key of the step in progress
+  std::string deleted_until_;  // that of the last step without a failure
   size_t in_flight_ = 0;
   bool more_ = true;
   KvCode failure_ = KvCode::ok;

@@ -297,5 +297,28 @@ TEST_F(Bulk, BadRequestsAreRefusedBeforeAnyRead) {
   EXPECT_EQ(kv_.pages, 0u);
 }
 
+TEST_F(Bulk, APrefixDeleteContinuesAtItsCursor) {
+  fill("a/", 1500);
+  slow_down_reads();
+  const auto erase = [this](const std::string& query) { return send(Method::erase, query); };
+  const auto first = boost::json::parse(erase("prefix=a/&timeout=1ms").text).as_object();
+  EXPECT_EQ(first.at("deleted"), 1000);
+  EXPECT_EQ(erase("prefix=a&timeout=1ms" + cursor_of(first)).status, 400);
+  EXPECT_EQ(send(Method::get, "prefix=a/" + cursor_of(first)).status, 400);
+  kv_.keys.insert("a/0");
+  EXPECT_EQ(erase("prefix=a/" + cursor_of(first)).text, "{\"deleted\":500,\"more\":false}\n");
+  EXPECT_EQ(kv_.keys, std::set<std::string>{"a/0"});
+}
+
+TEST_F(Bulk, TheCursorOfAPrefixDeleteStaysBeforeAKeyThatHasFailed) {
+  fill("a/", 1500);
+  kv_.failing_deletes["a/101200"] = KvCode::no_quorum;
+  const auto first = boost::json::parse(send(Method::erase, "prefix=a/").text).as_object();
+  EXPECT_EQ(first.at("deleted"), 1499);
+  kv_.failing_deletes.clear();
+  EXPECT_EQ(send(Method::erase, "prefix=a/" + cursor_of(first)).status, 200);
+  EXPECT_TRUE(kv_.keys.empty());
+}
+
 }  // namespace
 }  // namespace grey::http

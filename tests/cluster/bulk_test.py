@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Requests that span shards, through both client APIs: counts, prefix deletes, listings by separator, transactions."""
+import json
 import subprocess
 import uuid
 
@@ -56,6 +57,44 @@ class Bulk(SharedCluster):
             steps.append(self.ok(self.clients[1].request("DELETE", "/v1/kv?prefix=many/&timeout=30s")))
         self.assertEqual(sum(step["deleted"] for step in steps), 12000)
         self.assertEqual([item["key"] for item in self.client.scan_all(prefix="many")[0]], ["many", "many0"])
+
+    def log_entries(self):
+        shards = self.cluster.administer("GET", "/v1/cluster/replication")["shards"]
+        return sum(shard["commit_index"] for shard in shards)
+
+    def test_a_delete_takes_one_log_entry_per_page_and_has_a_cursor(self):
+        self.fill([f"paged/{number}" for number in range(10000)])
+        before = self.log_entries()
+        steps = [self.ok(self.client.request("DELETE", "/v1/kv?prefix=paged/&timeout=1ms"))]
+        while steps[-1]["more"]:
+            target = f"/v1/kv?prefix=paged/&timeout=1ms&cursor={steps[-1]['next']}"
+            steps.append(self.ok(self.clients[len(steps) % 3].request("DELETE", target)))
+        self.assertEqual((sum(step["deleted"] for step in steps), self.count("paged/")), (10000, 0))
+        self.assertGreater(len(steps), 1)
+        self.assertLess(self.log_entries() - before, 500)
+
+    def test_a_bulk_batch_keeps_the_order_of_a_key_and_fails_each_put_alone(self):
+        secret = self.cluster.create_identity("loader", read=["load/"], write=["load/"])
+        puts = [{"put": {"key": f"load/{number % 300}", "value": str(number)}} for number in range(900)]
+        puts[450]["put"]["key"] = "forbidden"
+        with TokenClient(self.cluster.nodes[1], secret) as client:
+            results = self.ok(client.request("POST", "/v1/batch?bulk=true&timeout=30s", {"ops": puts}))["results"]
+        self.assertEqual([index for index, result in enumerate(results) if "error" in result], [450])
+        self.assertLessEqual(len({result["revision"] for result in results[:300]}), SHARDS)
+        stored = {item["key"]: (item["value"], item["revision"]) for item in self.client.scan_all(prefix="load/")[0]}
+        self.assertEqual(stored, {f"load/{number % 300}": (str(number), results[number]["revision"])
+                                  for number in range(600, 900)})
+
+    def test_the_later_record_of_an_import_wins_across_batches(self):
+        # Each batch of 4,000 records has the same first key, and its own others.
+        keys = [f"twice/{number if number % 4000 else 'first'}" for number in range(28000)] + ["twice/1"]
+        lines = "".join(json.dumps({"key": key, "value": f"{number:05}"}) + "\n" for number, key in enumerate(keys))
+        environment = self.cluster.nodes[0].environment(self.cluster.admin)
+        done = subprocess.run([Settings.greyctl(), "kv", "import"], env=environment,
+                              input=lines, text=True, capture_output=True, timeout=120, check=False)
+        self.assertEqual((done.returncode, done.stdout), (0, "Imported 28001 keys\n"), done.stderr)
+        self.assertEqual([self.client.get(key).body for key in ("twice/first", "twice/1")], [b"24000", b"28000"])
+        self.assertEqual(self.count("twice/"), 27994)
 
     def test_a_separator_lists_each_entry_once_and_in_order(self):
         keys = [f"tree/{group}/{number}" for group in range(30) for number in range(group * 7)]

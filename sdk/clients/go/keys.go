@@ -113,8 +113,16 @@ func (c *Client) DeletePrefix(ctx context.Context, prefix string) (int, error) {
 		var step struct {
 			Deleted int
 			More    bool
+			Next    string
 		}
 		_, err := c.callJSON(ctx, r, &step)
+		if err != nil && details(err).Status == 400 && query["cursor"] != "" {
+			delete(query, "cursor") // Nodes before version 0.5.0 reject it.
+			continue
+		}
+		if step.Next != "" {
+			query["cursor"] = step.Next
+		}
 		if deleted += step.Deleted; step.Deleted > 0 {
 			deadline = c.deadline(ctx)
 		} else if step.More && (!sleep(ctx, 100*time.Millisecond) || time.Now().After(deadline)) {

@@ -75,9 +75,12 @@ class PrefixDeletion {
     const stop = el("button", { type: "button", onclick: () => (this.#stopped = true) }, "Stop");
     fill(this.element, progress, stop);
     this.element.hidden = this.#stopped = false;
+    /** @type {string | undefined} */
+    let cursor;
     try {
       while (!this.#stopped && !signal.aborted) {
-        const { deleted, more } = await deleteSomeKeys(prefix);
+        const { deleted, more, next } = await deleteSomeKeys(prefix, cursor);
+        cursor = next ?? cursor;
         this.deleted += deleted;
         if (!more) return;
         fill(progress, `Deleted ${plural(this.deleted, "key")} so far…`);

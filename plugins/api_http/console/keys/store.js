@@ -223,10 +223,11 @@ export async function deleteKey(key, revision) {
 /**
  * Deletes keys for about a second.
  * @param {ByteString} prefix
- * @returns {Promise<{deleted: number, more: boolean}>}
+ * @param {string | undefined} cursor
+ * @returns {Promise<{deleted: number, more: boolean, next?: string}>}
  */
-export function deleteSomeKeys(prefix) {
-  const options = { method: "DELETE", query: { timeout: "1s" } };
+export function deleteSomeKeys(prefix, cursor) {
+  const options = { method: "DELETE", query: { timeout: "1s", cursor } };
   return requestJson(withBytes("/v1/kv", { prefix }), options);
 }
 

@@ -9,7 +9,7 @@ import {
   percentEncode,
   toBytes,
 } from "./data.js";
-import { ignore, NotFound, Unavailable, UnknownOutcome } from "./errors.js";
+import { GreyError, ignore, NotFound, Unavailable, UnknownOutcome } from "./errors.js";
 import { now, sleep } from "./timing.js";
 import type { Request } from "./transport.js";
 
@@ -60,21 +60,42 @@ export async function get(
   return stale ? Object.assign(item, { ageMs: response.ageMs() }) : item;
 }
 
+interface DeleteStep {
+  deleted: number;
+  more: boolean;
+  next?: string;
+}
+
+async function deleteStep(
+  api: Api,
+  prefix: Data,
+  cursor: string,
+  limits: Limits,
+): Promise<DeleteStep> {
+  const request: Request = {
+    method: "DELETE",
+    path: "/v1/kv",
+    query: cursor ? { prefix, cursor } : { prefix },
+    isWrite: true,
+    resend: "freely",
+  };
+  try {
+    return (await api.call(request, limits)).json<DeleteStep>();
+  } catch (error) {
+    if (!(error instanceof GreyError) || error.status !== 400 || !cursor) throw error;
+    return deleteStep(api, prefix, "", limits); // nodes before version 0.5.0 reject a cursor
+  }
+}
+
 export async function deletePrefix(api: Api, prefix: Data, limits: Limits): Promise<number> {
   if (toBytes(prefix).length === 0) {
     throw new TypeError("the prefix must not be empty: that would delete every key");
   }
-  const request: Request = {
-    method: "DELETE",
-    path: "/v1/kv",
-    query: { prefix },
-    isWrite: true,
-    resend: "freely",
-  };
-  let [deleted, progressAt] = [0, now()];
+  let [deleted, progressAt, cursor] = [0, now(), ""];
   try {
     do {
-      const step = (await api.call(request, limits)).json<{ deleted: number; more: boolean }>();
+      const step = await deleteStep(api, prefix, cursor, limits);
+      cursor = step.next ?? cursor;
       deleted += step.deleted;
       if (!step.more) return deleted;
       if (step.deleted > 0) progressAt = now();

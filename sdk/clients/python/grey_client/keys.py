@@ -5,7 +5,7 @@ from urllib.parse import quote
 
 from .api import Api
 from .data import Data, Item, checked_revision, decode_item, key_text, to_bytes
-from .errors import NotFound, Unavailable, UnknownOutcome
+from .errors import Error, NotFound, Unavailable, UnknownOutcome
 from .scope import current_scope, now
 from .transport import Request, Response
 
@@ -48,14 +48,24 @@ def delete(api: Api, key: Data, if_revision: int | None, timeout: float) -> bool
     return True
 
 
+def delete_step(api: Api, prefix: Data, cursor: str, timeout: float) -> Response:
+    query = {"prefix": prefix, "cursor": cursor} if cursor else {"prefix": prefix}
+    try:
+        return api.call(Request("DELETE", "/v1/kv", query, is_write=True, resend="freely"), timeout=timeout)
+    except Error as error:
+        if error.status != 400 or not cursor:
+            raise
+    return delete_step(api, prefix, "", timeout)  # nodes before version 0.5.0 reject a cursor
+
+
 def delete_prefix(api: Api, prefix: Data, timeout: float) -> int:
     if not to_bytes(prefix):
         raise ValueError("the prefix must not be empty: that would delete every key")
-    request = Request("DELETE", "/v1/kv", {"prefix": prefix}, is_write=True, resend="freely")
-    deleted, deadline = 0, now() + timeout
+    deleted, deadline, cursor = 0, now() + timeout, ""
     try:
         while (remaining := deadline - now()) > 0:
-            step = api.call(request, timeout=remaining).json()
+            step = delete_step(api, prefix, cursor, remaining).json()
+            cursor = step.get("next", cursor)
             deleted += step["deleted"]
             if not step["more"]:
                 return deleted
