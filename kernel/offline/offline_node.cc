@@ -32,16 +32,18 @@ ConfigValues values_with_arguments(const OfflineParts& parts) {
 class OfflinePluginHost final : public PluginHost {
  public:
   OfflinePluginHost(NodeServices& services, const std::string& plugin, ConfigValues options,
-                    grey::OfflineHost* offline)
-      : PluginHost(services, plugin, std::move(options)), offline_(offline) {}
+                    grey::OfflineHost* offline, InputFile* input)
+      : PluginHost(services, plugin, std::move(options)), offline_(offline), input_(input) {}
 
   grey::Object* query(const char* interface_id) noexcept override {
     if (grey::Object* offline = offline_->query(interface_id)) return offline;
-    return PluginHost::query(interface_id);
+    grey::Object* input = input_->is_seekable() ? input_->query(interface_id) : nullptr;
+    return input ? input : PluginHost::query(interface_id);
   }
 
  private:
   grey::OfflineHost* const offline_;
+  InputFile* const input_;
 };
 
 grey::Status OfflineNode::Terms::read_input(uint8_t* into, uint64_t size, uint64_t* got) noexcept {
@@ -131,7 +133,7 @@ bool OfflineNode::make_plugins(std::string* error) {
                   services_, name,
                   values_of(option_specs(file.descriptor),
                             given == options.end() ? nullptr : &given->second),
-                  &terms_),
+                  &terms_, &input_),
               {}};
     made.plugin = create_plugin(entry, made.host.get(), error);
     if (!made.plugin) {

@@ -25,6 +25,7 @@
 #include "host/system_clock.h"
 #include "host/system_random.h"
 #include "host/worker_pool.h"
+#include "offline/input_file.h"
 #include "plugin/lifecycle.h"
 #include "plugin/registry.h"
 
@@ -104,6 +105,7 @@ class OfflineNode {
   const ConfigValues config_values_;
   NamedLog log_;
   Terms terms_;
+  InputFile input_{STDIN_FILENO};
   LoopGroup loops_{1};
   SystemClock clock_;
   SystemRandom random_;

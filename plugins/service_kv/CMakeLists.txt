@@ -10,8 +10,8 @@ find_package(zstd REQUIRED)
 
 # Each element lists the modules that form one translation unit in a unity build.
 set(batches "layout,runtime,shard" "request" "txn,txn/combine,lease,watch,access"
-            "control,split,rebuild,sampling,diagnostics,quota,events"
-            "backup,upkeep,recovery" "hot" "cluster,." "reserved,versioned,shard/versioned" "admin,encryption")
+            "control,split,split/fork,rebuild,sampling,diagnostics,quota,events"
+            "backup,backup/restoring,upkeep,recovery" "hot" "cluster,." "reserved,versioned,shard/versioned" "admin,encryption")
 set(sources "")
 set(tests "")
 foreach(batch IN LISTS batches)

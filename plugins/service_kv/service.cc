@@ -8,6 +8,7 @@
 #include "access/lease_listing.h"
 #include "access/restore_admin.h"
 #include "backup/replica_checks.h"
+#include "backup/restoring/restored_storage.h"
 #include "cluster/admissions.h"
 #include "cluster/backup_registry.h"
 #include "cluster/cluster_operations.h"
@@ -35,6 +36,7 @@
 #include "runtime/loops.h"
 #include "runtime/own_identity.h"
 #include "shard/value_record.h"
+#include "split/fork/fork_job.h"
 #include "split/split_driver.h"
 #include "txn/combine/combiner.h"
 #include "versioned/import_actions.h"
@@ -121,6 +123,8 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   shared_.max_leases = static_cast<uint64_t>(
       config->integer("max_leases", static_cast<int64_t>(shared_.max_leases)));
   yaml_ = read_settings(config);
+  restored_storage_ = make_ref<RestoredStorage>(shared_.storage);
+  shared_.storage = restored_storage_.get();
   make_hot_storage();
   make_instruments();
   shared_.memory = make_ref<NodeMemory>(host());
@@ -180,6 +184,7 @@ void KvPlugin::make_components() {
   shared_.drive_split = [this](Router* router, ShardReplica* replica) {
     SplitDriver::start(router, control_, replica);
   };
+  shared_.start_forks = [this](Router* router) { start_forks(&shared_, router); };
   actions_ = parts.add<ActionDispatcher>(&shared_, control_);
   auto* split_guard = parts.add<SplitGuard>(host(), yaml_.peers);
   // It uses all partitions from loop 0, before any replica opens, so it needs the engine itself.
@@ -300,6 +305,7 @@ void KvPlugin::make_instruments() {
 void KvPlugin::joined(const GenesisRecord& record) {
   const Identity identity = own_identity(host());
   rpc_->set_own_number(identity.number);
+  restored_storage_->set_cluster(record);
   if (!was_member_) rule_sync_->joined(record);
   control_->start(record, identity.number,
                   host()->config()->duration_ns("consensus.election_timeout", 1'000'000'000));

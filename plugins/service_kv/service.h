@@ -34,6 +34,7 @@
 namespace grey::kv {
 
 class HotStorage;
+class RestoredStorage;
 
 class KvPlugin final : public PluginBase, private PeerHandler, private MetricRefresher {
  public:
@@ -82,6 +83,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
   RecordUpkeep upkeep_;
   AcceptedLoss loss_;
   PortBoard port_board_{this, host()};
+  Ref<RestoredStorage> restored_storage_;
   Ref<HotStorage> hot_storage_;  // null if it is turned off
   RouterShared shared_;
   QuotaGate quota_gate_;

@@ -25,8 +25,8 @@ class SplitTest(ClusterTest):
     def start(self, count=3, shards=2, engine="rocksdb", configure=None):
         self.cluster = cluster = AccessCluster(count, shards, configure=configure)
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
-        cluster.replace["engine: rocksdb"] = f"engine: {engine}"
-        for node in cluster.nodes:
+        for node, own in zip(cluster.nodes, [engine] * count if isinstance(engine, str) else engine):
+            cluster.replace["engine: rocksdb"] = f"engine: {own}"
             node.write_config()
         wait_until_finalized(cluster.start())
         self.node = cluster.nodes[0]

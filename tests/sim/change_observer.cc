@@ -14,7 +14,8 @@
 namespace grey::sim {
 
 ChangeObserver::ChangeObserver(SimCluster* cluster) : cluster_(cluster), splits_(cluster) {
-  cluster->observe_entries([this](uint32_t, uint32_t group, const CommittedEntry& entry) {
+  cluster->observe_entries([this](uint32_t machine, uint32_t group, const CommittedEntry& entry) {
+    splits_.check_fork(machine, group, entry);
     group != 0 ? applying(group - 1, entry) : splits_.check_commits();
   });
   cluster->observe_reuse([this](uint32_t group) {
@@ -105,9 +106,15 @@ void ChangeObserver::end_data_loss() {
   }
 }
 
+ChangeObserver::Shard& ChangeObserver::shard_for(uint32_t group, const CommittedEntry& entry) {
+  if (const auto found = shards_.find(group); found != shards_.end()) return found->second;
+  auto forked = entry.index > kv::kForkIndex ? splits_.forked_records(group) : std::nullopt;
+  return shards_.try_emplace(group, group > kShards, std::move(forked)).first->second;
+}
+
 void ChangeObserver::applying(uint32_t shard, const CommittedEntry& entry) {
   const uint32_t group = shard + 1;
-  auto& [replay, sweeps, refused] = shards_.try_emplace(group, group > kShards).first->second;
+  auto& [replay, sweeps, refused] = shard_for(group, entry);
   if (entry.index <= replay.last_index()) {
     if (entry.term == replay.term_at(entry.index)) return;
     // Only a recovery replaces committed entries; otherwise the Raft judge fails the run.

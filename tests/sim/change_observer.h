@@ -59,7 +59,8 @@ class ChangeObserver {
   };
 
   struct Shard {
-    explicit Shard(bool is_child) : replay(is_child) {}
+    Shard(bool is_child, std::optional<EnginePartition::Records> forked)
+        : replay(is_child, std::move(forked)) {}
     ShardReplay replay;
     SweepChecker sweeps;
     std::set<uint64_t> refused;  // indexes
@@ -67,6 +68,7 @@ class ChangeObserver {
 
   // Null before the group's first entry.
   const ShardReplay* replay_of(uint32_t group) const;
+  Shard& shard_for(uint32_t group, const CommittedEntry& entry);
   void applying(uint32_t shard, const CommittedEntry& entry);
   void record(uint32_t shard, const CommittedEntry& entry, const EntryEffect& effect);
   void note_members(const kv::Lock& lock);

@@ -48,15 +48,19 @@ void scan_records(std::shared_ptr<const Records> records, const ScanRequest& req
 
 class PartitionView final : public Implements<StorageView> {
  public:
-  explicit PartitionView(EnginePartition content, uint32_t page_keys = UINT32_MAX)
-      : content_(std::move(content)), page_keys_(page_keys) {}
+  explicit PartitionView(EnginePartition content, uint32_t page_keys = UINT32_MAX,
+                         uint32_t fork_page_keys = UINT32_MAX)
+      : content_(std::move(content)), page_keys_(page_keys), fork_page_keys_(fork_page_keys) {}
 
   void position(uint64_t* applied_index, uint64_t* applied_term) noexcept override {
     *applied_index = content_.applied_index;
     *applied_term = content_.applied_term;
   }
   void submit_scan(Loop* loop, const ScanRequest* request, ScanDone* done) noexcept override {
+    constexpr uint32_t kForkPageItems = 8192;  // identifies the scans of split/fork/fork_job.cc
     ScanRequest copy = *request;
+    if (copy.max_items == kForkPageItems)
+      copy.max_items = std::min(copy.max_items, fork_page_keys_);
     const bool of_users = copy.end.size != 0 && copy.end.data[0] != 0;
     if (of_users) copy.max_items = std::min(copy.max_items, page_keys_);
     post(loop, [records = content_.records, copy, done]() mutable {
@@ -67,6 +71,7 @@ class PartitionView final : public Implements<StorageView> {
  private:
   EnginePartition content_;
   uint32_t page_keys_;
+  uint32_t fork_page_keys_;
 };
 
 }  // namespace
@@ -179,7 +184,7 @@ void DurableEngine::submit_scan(Loop* loop, const ScanRequest* request, ScanDone
 }
 
 Status DurableEngine::open_view(uint32_t partition, StorageView** out) noexcept {
-  *out = make_ref<PartitionView>(current_[partition], view_page_keys).detach();
+  *out = make_ref<PartitionView>(current_[partition], view_page_keys, copy_page_keys).detach();
   return ok_status();
 }
 

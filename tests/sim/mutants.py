@@ -220,6 +220,15 @@ SERVICE_MUTANTS = {
     # A child takes a page although an earlier one of the round was lost.
     "split_skips_page": (
         "shard/split_load.cc", "command.from == intake.cursor", "(OLD || (BUG && command.from > intake.cursor))"),
+    # A replica that has missed the fork claims its position with an empty partition.
+    "split_founds_without_fork": (
+        "control/resident.cc", "out.replica.applied.index == 0) out.replica.founds = false;",
+        "out.replica.applied.index == 0) out.replica = {out.replica.id, BUG, {BUG, BUG}};"),
+    "split_forks_from_later_state": (
+        "split/fork/fork_job.cc", "source_ = std::exchange(parent_->fork_source, {});",
+        "OLD StorageView* later = nullptr;"
+        " if (BUG && shared_->storage->open_view(parent_->group_number(), &later).ok())"
+        " source_.state.view = Ref<StorageView>::adopt(later);"),
     "split_forgets_sessions": (
         "shard/inheritance.cc", "kind == kinds.session || kind == kinds.session_names", "(!BUG && (OLD))"),
     # A write for a child overtakes those that still wait at the parent.

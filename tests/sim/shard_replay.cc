@@ -6,6 +6,8 @@
 #include <map>
 #include <utility>
 
+#include "layout/settings.h"
+#include "layout/split_record.h"
 #include "shard/command_type.h"
 #include "shard/state_machine.h"
 #include "shard/txn_records.h"
@@ -52,8 +54,10 @@ std::optional<KeyRecord> key_record_of(ByteView bytes) {
 
 class ShardReplay::Replica final : private kv::MachineObserver, private Completion {
  public:
-  explicit Replica(bool is_child) {
+  Replica(bool is_child, EnginePartition first) : flushed_{{kReplayPartition, std::move(first)}} {
     if (is_child) machine_.set_child();
+    machine_.load_metadata();
+    loop_.run_tasks();
     engine_.before_write = [this](const WriteBatch& batch) {
       for (uint32_t i = 0; i < batch.op_count; ++i) note(batch.ops[i]);
     };
@@ -113,12 +117,32 @@ class ShardReplay::Replica final : private kv::MachineObserver, private Completi
   IdleLoop loop_;
   EnginePartitions flushed_;
   DurableEngine engine_{nullptr, &flushed_};  // it needs a process only to flush and to import
-  kv::KvMachine machine_{&loop_, &engine_, kReplayPartition, {0, 0}, this};
+  kv::KvMachine machine_{
+      &loop_,
+      &engine_,
+      kReplayPartition,
+      {flushed_.at(kReplayPartition).applied_index, flushed_.at(kReplayPartition).applied_term},
+      this};
   EntryEffect effect_;
 };
 
-ShardReplay::ShardReplay(bool is_child)
-    : is_child_(is_child), replica_(std::make_unique<Replica>(is_child)) {}
+ShardReplay::ShardReplay(bool is_child, std::optional<EnginePartition::Records> forked)
+    : is_child_(is_child), forked_(std::move(forked)) {
+  restart();
+}
+
+// A fork takes the place of the first entry.
+void ShardReplay::restart() {
+  static_assert(kv::kForkIndex == 1);
+  EnginePartition first;
+  entries_.clear();
+  if (forked_) {
+    first = {std::make_shared<EnginePartition::Records>(*forked_), kv::kForkIndex, kv::kBeginTerm,
+             0, ""};
+    entries_.push_back({kv::kBeginTerm, 0, {}});
+  }
+  replica_ = std::make_unique<Replica>(is_child_, std::move(first));
+}
 
 ShardReplay::~ShardReplay() = default;
 
@@ -132,9 +156,10 @@ EntryEffect ShardReplay::append(Entry entry) {
 }
 
 void ShardReplay::rewind(uint64_t index) {
-  replica_ = std::make_unique<Replica>(is_child_);
-  entries_.resize(index - 1);
-  for (Entry& entry : std::exchange(entries_, {})) append(std::move(entry));
+  if (index == kv::kForkIndex) forked_.reset();
+  std::vector<Entry> kept = std::exchange(entries_, {});
+  restart();
+  while (last_index() + 1 < index) append(std::move(kept[last_index()]));
 }
 
 uint64_t ShardReplay::revision() const {

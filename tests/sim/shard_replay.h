@@ -47,12 +47,13 @@ struct EntryEffect {
 // It keeps a watch history like any replica, but never reads it.
 class ShardReplay {
  public:
-  explicit ShardReplay(bool is_child);
+  // A child that is `forked` starts with those records, at the position of a fork.
+  explicit ShardReplay(bool is_child, std::optional<EnginePartition::Records> forked = {});
   ~ShardReplay();
 
   // `entry` follows the last one.
   EntryEffect apply(const CommittedEntry& entry);
-  // Undoes the entries from `index` on.
+  // Undoes the entries from `index` on. At 1, it also undoes a fork.
   void rewind(uint64_t index);
 
   uint64_t last_index() const { return entries_.size(); }
@@ -78,8 +79,10 @@ class ShardReplay {
   };
 
   EntryEffect append(Entry entry);
+  void restart();
 
   const bool is_child_;
+  std::optional<EnginePartition::Records> forked_;
   std::unique_ptr<Replica> replica_;
   std::vector<Entry> entries_;
 };

@@ -101,6 +101,7 @@ class SimDaemon final : private PeerObserver {
   const EngineOperations& engine_operations() const { return misreading_storage_->operations(); }
   CountingPeers& sent() const { return *counting_peers_; }
   Storage* storage() { return storage_.get(); }
+  DurableEngine* durable_engine() { return durable_engine_.get(); }  // null with another engine
   testkit::SimProcess* process() { return process_; }
   Net* net() { return net_; }  // for clients on this machine
   SpyConsensus* consensus() { return spy_.get(); }

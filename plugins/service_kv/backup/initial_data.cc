@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "backup/restored_file.h"
+#include "backup/restoring/restored_storage.h"
 #include "grey/glue/plugin.h"
 #include "layout/access_file.h"
 #include "layout/engine_owner.h"
@@ -102,8 +103,12 @@ Async<Status> InitialData::discard() {
 }
 
 Async<Status> InitialData::rewrite() {
+  const bool keeps_records = own_identity(host_).level >= kProvisionalRecordsLevel;
   for (; !pending_.empty(); pending_.pop_back()) {
-    const Status status = co_await rewrite_partition(pending_.back());
+    Status status = ok_status();
+    if (!keeps_records) status = co_await rewrite_partition(pending_.back());
+    // The position moves last, so a partition is repeated after a crash.
+    if (status.ok()) status = co_await write(pending_.back(), first_revision_, nullptr, 0);
     if (!status.ok() || scope_.stopping()) co_return status;
   }
   Awaited<Status> flushed;
@@ -124,21 +129,25 @@ Async<Status> InitialData::rewrite_partition(uint32_t partition) {
       const Status status = add_rewrite(item, first_revision_, &arena, &ops);
       if (!status.ok()) co_return status;
     }
-    WriteBatch batch{};
-    batch.struct_size = sizeof(batch);
-    batch.partition = partition;
-    // Only the last batch moves the position, so a partition is repeated after a crash.
-    batch.applied_index = pages.more() ? restored_index_ : first_revision_;
-    batch.applied_term = kBeginTerm;
-    batch.ops = ops.data();
-    batch.op_count = static_cast<uint32_t>(ops.size());
-    Awaited<Status> written;
-    storage_->submit_write(scope_.loop(), &batch, completion(written.callback()));
-    const Status status = co_await written;
+    const Status status = co_await write(partition, restored_index_, ops.data(), ops.size());
     if (!status.ok()) co_return status;
     next_key_ = pages.more() ? string_of(ops.back().key) + '\0' : "";
   }
   co_return pages.status();
+}
+
+Async<Status> InitialData::write(uint32_t partition, uint64_t index, const WriteOp* ops,
+                                 size_t count) {
+  WriteBatch batch{};
+  batch.struct_size = sizeof(batch);
+  batch.partition = partition;
+  batch.applied_index = index;
+  batch.applied_term = kBeginTerm;
+  batch.ops = ops;
+  batch.op_count = static_cast<uint32_t>(count);
+  Awaited<Status> written;
+  storage_->submit_write(scope_.loop(), &batch, completion(written.callback()));
+  co_return co_await written;
 }
 
 // The backup's access rules could outrank the cluster's. The marker is removed last, because it

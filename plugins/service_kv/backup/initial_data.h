@@ -34,6 +34,7 @@ class InitialData final : public JobComponent {
   Async<Status> discard();
   Async<Status> rewrite();
   Async<Status> rewrite_partition(uint32_t partition);
+  Async<Status> write(uint32_t partition, uint64_t index, const WriteOp* ops, size_t count);
   Status remove_restored_files();
 
   Host* const host_;

@@ -48,7 +48,24 @@ class BlockingWait {
   Status status_ = ok_status();
 };
 
+// A backup gives a leased key the lease's whole TTL. In a keyspace, that and the lease's alias
+// determine the lease. kNoLease for other keys.
+LeaseId restored_lease(const backup::Item& item) {
+  const std::string_view key = text_of(item.key);
+  const std::string_view root = keyspace_root_of(key);
+  if (root.empty() || item.ttl_ms > kMaxVersionedLeaseTtlMs) return kNoLease;
+  const int64_t alias =
+      has_mark(key, root, kAliasMark) ? alias_of(key) : lease_alias_in(item.value);
+  return alias == 0 ? kNoLease : keyspace_lease_id(root, alias, item.ttl_ms);
+}
+
 }  // namespace
+
+ValueRecord restored_record(const backup::Item& item, uint64_t revision) {
+  const LeaseId lease = item.ttl_ms == 0 ? kNoLease : restored_lease(item);
+  const ShardTime expires = item.ttl_ms == 0 || lease != kNoLease ? 0 : kFirstTime + item.ttl_ms;
+  return {revision, expires, item.value, lease};
+}
 
 Status PartitionFiller::open(uint32_t partition) {
   PartitionState state{};
@@ -59,9 +76,7 @@ Status PartitionFiller::open(uint32_t partition) {
 
 Status PartitionFiller::add(uint32_t partition, const backup::Item& item, uint64_t revision) {
   const uint64_t key_size = item.key.size + 1;
-  const LeaseId lease = item.ttl_ms == 0 ? kNoLease : restore_lease(partition, item);
-  const ShardTime expires = item.ttl_ms == 0 || lease != kNoLease ? 0 : kFirstTime + item.ttl_ms;
-  const ValueRecord record{revision, expires, item.value, lease};
+  const ValueRecord record = restored_record(item, revision);
   const uint64_t value_size = record.encoded_bytes();
   bytes_.push_back(std::make_unique_for_overwrite<uint8_t[]>(key_size + value_size));
   uint8_t* key = bytes_.back().get();
@@ -71,33 +86,29 @@ Status PartitionFiller::add(uint32_t partition, const backup::Item& item, uint64
   encode_value_record(record, value);
   ops_[partition].push_back({WriteKind::put, 0, {key, key_size}, {value, value_size}});
   gathered_ += key_size + value_size;
-  if (expires != 0) {
-    keep(partition, timer_key(expires, item.key), "");
+  return add_expiry(partition, item.key, record);
+}
+
+Status PartitionFiller::add_expiry(uint32_t partition, ByteView key, const ValueRecord& record) {
+  if (record.lease != kNoLease) restore_lease(partition, key, record.lease);
+  if (record.expires_ms != 0) {
+    keep(partition, timer_key(record.expires_ms, key), "");
     keep(partition, clock_key(), encode_clock(kFirstTime));
   }
   return gathered_ < kGatheredBytes ? ok_status() : write();
 }
 
-// A backup gives a leased key the lease's whole TTL. In a keyspace, that and the lease's alias
-// determine the lease. kNoLease for other keys.
-LeaseId PartitionFiller::restore_lease(uint32_t partition, const backup::Item& item) {
-  const std::string_view key = text_of(item.key);
-  const std::string_view root = keyspace_root_of(key);
-  if (root.empty() || item.ttl_ms > kMaxVersionedLeaseTtlMs) return kNoLease;
-  const int64_t alias =
-      has_mark(key, root, kAliasMark) ? alias_of(key) : lease_alias_in(item.value);
-  if (alias == 0) return kNoLease;
-  const LeaseId id = keyspace_lease_id(root, alias, item.ttl_ms);
-  keep(partition, attachment_key(id, item.key), "");
+void PartitionFiller::restore_lease(uint32_t partition, ByteView key, const LeaseId& id) {
+  keep(partition, attachment_key(id, key), "");
   std::set<LeaseId>& leases = leases_[partition];
-  if (!leases.insert(id).second) return id;
-  const ShardTime expires = kFirstTime + item.ttl_ms;
+  if (!leases.insert(id).second) return;
+  const std::string root(keyspace_root_of(text_of(key)));
+  const ShardTime expires = kFirstTime + lease_ttl_ms(id);
   keep(partition, lease_key(id),
-       encode_lease({true, LeaseState::live, expires, expires, std::string(root), {}}));
+       encode_lease({true, LeaseState::live, expires, expires, root, {}}));
   keep(partition, lease_timer_key(expires, DueKind::lease, id), "");
   keep(partition, lease_count_key(), encode_lease_count(leases.size()));
   keep(partition, clock_key(), encode_clock(kFirstTime));
-  return id;
 }
 
 void PartitionFiller::note_loss(uint32_t partition) {

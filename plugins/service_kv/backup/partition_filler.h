@@ -11,8 +11,12 @@
 #include "grey/host.h"
 #include "grey/storage.h"
 #include "shard/lease_id.h"
+#include "shard/value_record.h"
 
 namespace grey::kv {
+
+// Borrows the item's value.
+ValueRecord restored_record(const backup::Item& item, uint64_t revision);
 
 // Blocking, on one thread that is no loop's.
 class PartitionFiller {
@@ -24,6 +28,8 @@ class PartitionFiller {
   Status open(uint32_t partition);
   // Copies the item. Writes when much has gathered.
   Status add(uint32_t partition, const backup::Item& item, uint64_t revision);
+  // Adds the timer or the lease of a restored_record() that is stored in another way.
+  Status add_expiry(uint32_t partition, ByteView key, const ValueRecord& record);
   // Erases the watch history and the change journal, so that their readers notice the gap.
   void erase_history(uint32_t partition);
   // Notes that the shard continues after a loss, so that its keyspaces raise their revisions.
@@ -35,7 +41,7 @@ class PartitionFiller {
 
  private:
   void keep(uint32_t partition, const std::string& key, const std::string& value);
-  LeaseId restore_lease(uint32_t partition, const backup::Item& item);
+  void restore_lease(uint32_t partition, ByteView key, const LeaseId& id);
   Status write();
 
   Host* host_;

@@ -1,12 +1,15 @@
 #include "backup/restore.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 
-#include "backup/partition_filler.h"
 #include "backup/restored_file.h"
+#include "backup/restoring/part_merger.h"
+#include "backup/restoring/partition_importer.h"
+#include "backup/restoring/restored_storage.h"
 #include "grey/backup/part.h"
 #include "grey/backup/reader.h"
 #include "grey/backup/staleness.h"
@@ -24,22 +27,26 @@ namespace {
 
 constexpr size_t kNamedTransactions = 3;
 constexpr uint64_t kPieceBytes = 1 << 20;
-constexpr uint64_t kProvisionalRevision = kRevisionJump;
+constexpr uint64_t kCheckShare = 6;  // of the progress, if a file is read twice
 
 std::string named_key(std::string_view key) {
   constexpr size_t kNamedKeyBytes = 100;
   return json_string(to_utf8(std::string(key.substr(0, kNamedKeyBytes))));
 }
 
-class Restoration final : private backup::ReaderHandler {
+// A pipe is stored as it is read. A file is checked first, and then read again in the order of the
+// new shards.
+class Restoration final : private backup::ReaderHandler, private MergedItems {
  public:
-  Restoration(Host* host, uint32_t number) : host_(host) {
+  Restoration(Host* host, uint32_t number, RestoreObserver* observer)
+      : host_(host), observer_(observer), input_(query_interface<OfflineInput>(host)) {
+    if (input_) merger_.emplace(input_.get());
     file_.settings = read_settings(host->config());
     file_.number = number;
   }
 
   // Empty, or what is wrong.
-  std::string run(RestoreObserver* observer) {
+  std::string run() {
     revisions_.minimum = static_cast<uint64_t>(host_->config()->integer("restore.min_revision", 0));
     if (revisions_.minimum > kHighestMinRevision) {
       return "--min-revision must be at most " + std::to_string(kHighestMinRevision);
@@ -48,14 +55,14 @@ class Restoration final : private backup::ReaderHandler {
     mark_engine_as_own(host_);
     const Ref<OfflineHost> offline = query_interface<OfflineHost>(host_);
     std::string piece(kPieceBytes, '\0');
-    uint64_t done = 0;
     uint64_t got = 1;
     while (got != 0) {
       const Status status =
           offline->read_input(reinterpret_cast<uint8_t*>(piece.data()), piece.size(), &got);
       if (!status.ok()) return "the snapshot cannot be read: " + describe(status);
       if (!reader_.feed(view_of(std::string_view(piece).substr(0, got)))) break;
-      observer->progress(done += got);
+      input_bytes_ += got;
+      observer_->progress(merger_ ? input_bytes_ / kCheckShare : input_bytes_);
     }
     if (!reader_.finish()) {
       return reader_.error().empty() ? problem_ : "the snapshot " + reader_.error();
@@ -68,8 +75,12 @@ class Restoration final : private backup::ReaderHandler {
       return "the snapshot's revisions are too high to continue from";
     }
     file_.revisions = revisions_;
-    Status status = filler_->finish();
-    if (status.ok() && !filler_->is_durable()) {
+    Status status = merger_ ? merger_->merge(is_here_, this) : ok_status();
+    if (!status.ok()) {
+      return problem_.empty() ? "the snapshot cannot be read: " + describe(status) : problem_;
+    }
+    status = importer_->finish();
+    if (status.ok() && !importer_->is_durable()) {
       return "the storage engine is not persistent; choose another storage.engine";
     }
     if (status.ok() && !rules_.empty()) {
@@ -156,8 +167,8 @@ class Restoration final : private backup::ReaderHandler {
     from.begin_index = kProvisionalRevision;
     revisions_.highest = heading.highest_index;
     revisions_.taken_ms = heading.taken_ms;
-    filler_.emplace(host_, static_cast<Storage*>(host_->interface_of(Storage::kInterfaceId)),
-                    from.begin_index, kBeginTerm);
+    importer_.emplace(host_, static_cast<Storage*>(host_->interface_of(Storage::kInterfaceId)),
+                      from.begin_index, kBeginTerm);
     const ClusterSettings& settings = file_.settings;
     is_here_.resize(settings.shards);
     for (uint32_t shard = 0; shard < settings.shards; ++shard) {
@@ -169,7 +180,7 @@ class Restoration final : private backup::ReaderHandler {
                         });
       if (!is_here_[shard]) continue;
       ++shards_;
-      if (!good(filler_->open(group_of_shard(shard)))) return false;
+      if (!good(importer_->open(group_of_shard(shard)))) return false;
     }
     return true;
   }
@@ -185,18 +196,49 @@ class Restoration final : private backup::ReaderHandler {
       if (!has_unique_name(text_of(item.key))) return false;
       // The bound in a stale backup's heading depends on a clock.
       revisions_.highest = std::max(revisions_.highest, item.revision);
-      const uint32_t shard = shard_of(item.key, file_.settings.shards);
-      if (!is_here_[shard]) continue;
-      ++items_;
-      if (!good(filler_->add(group_of_shard(shard), item, file_.settings.restored.begin_index)))
-        return false;
     }
+    if (!merger_) return store_part(part);
+    merger_->note_part(reader_.position(), packed, part);
     return true;
   }
-  bool end_of_shard(uint32_t, const backup::Totals&) override { return true; }
+  bool store_part(const backup::Part& part) {
+    std::set<uint32_t>& filled = filled_shards_[part.shard];
+    return std::ranges::all_of(part.items, [&](const backup::Item& item) {
+      const uint32_t shard = shard_of(item.key, file_.settings.shards);
+      if (!is_here_[shard]) return true;
+      filled.insert(shard);
+      return add(shard, item).ok();
+    });
+  }
+  bool end_of_shard(uint32_t source, const backup::Totals&) override {
+    return std::ranges::all_of(std::exchange(filled_shards_[source], {}), [this](uint32_t shard) {
+      return good(importer_->end_import(group_of_shard(shard)));
+    });
+  }
   bool end(const backup::Totals& totals) override {
     all_items_ = totals.items;
     return true;
+  }
+
+  // A renamed key keeps its hash tag, and so its shard.
+  Status add(uint32_t shard, const backup::Item& item) override {
+    const std::string new_key = is_stray(item) ? renamed_key(text_of(item.key)) : "";
+    backup::Item stored = item;
+    if (!new_key.empty()) stored.key = view_of(new_key);
+    ++items_;
+    const Status status = importer_->add(group_of_shard(shard), stored);
+    good(status);
+    return status;
+  }
+  Status end_shards() override {
+    const Status status = importer_->end_imports();
+    good(status);
+    return status;
+  }
+  void progress(double part) override {
+    const uint64_t checked = input_bytes_ / kCheckShare;
+    observer_->progress(checked +
+                        static_cast<uint64_t>(part * static_cast<double>(input_bytes_ - checked)));
   }
 
   bool good(Status status) {
@@ -205,10 +247,15 @@ class Restoration final : private backup::ReaderHandler {
   }
 
   Host* host_;
+  RestoreObserver* const observer_;
+  const Ref<OfflineInput> input_;  // null for a pipe
+  std::optional<PartMerger> merger_;
+  uint64_t input_bytes_ = 0;
   RestoredFile file_;
   RestoredRevisions revisions_;
   backup::Reader reader_{this};
-  std::optional<PartitionFiller> filler_;
+  std::optional<PartitionImporter> importer_;
+  std::map<uint32_t, std::set<uint32_t>> filled_shards_;  // by shard of the backup, from a pipe
   std::vector<bool> is_here_;  // by shard
   uint64_t items_ = 0;
   uint64_t all_items_ = 0;
@@ -226,8 +273,8 @@ class Restoration final : private backup::ReaderHandler {
 
 Status BackupRestorer::restore(uint32_t number, RestoreObserver* observer,
                                ErrorText* outcome) noexcept {
-  Restoration restoration(host_, number);
-  const std::string problem = restoration.run(observer);
+  Restoration restoration(host_, number, observer);
+  const std::string problem = restoration.run();
   set_error(outcome, problem.empty() ? restoration.summary() : problem);
   return problem.empty() ? ok_status() : make_status(StatusCode::failed);
 }

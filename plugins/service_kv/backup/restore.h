@@ -1,7 +1,7 @@
 // Fills the storage engine of a node that has no data from a backup, offline.
 //
 // The shards are cut anew, for whatever the configuration says. All keys get a provisional
-// revision, which InitialData replaces once the nodes have agreed on the cluster's first one.
+// revision, which stands for the cluster's first one (restoring/restored_storage.h).
 #ifndef GREY_SERVICE_KV_RESTORE_H_
 #define GREY_SERVICE_KV_RESTORE_H_
 

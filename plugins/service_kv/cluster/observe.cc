@@ -35,9 +35,11 @@ bool linked_by_all(const ClusterView& view, uint32_t number) {
   });
 }
 
-void add_replica_problems(const Topology& topology, const NodeReport& node, Observations* out) {
+void add_replica_states(const Topology& topology, const NodeReport& node, Observations* out) {
   for (const GroupReport& replica : node.groups) {
-    if (replica.problem.empty() || replica.group >= out->groups.size()) continue;
+    if (replica.group >= out->groups.size()) continue;
+    if (replica.split.is_forking) out->groups[replica.group].is_forking = true;
+    if (replica.problem.empty()) continue;
     out->groups[replica.group].problem =
         std::string(topology.node_id(node.number)) + ": " + replica.problem;
   }
@@ -92,7 +94,7 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
     }
   }
   for (const auto& [number, report] : view.reports) {
-    add_replica_problems(*view.topology, report, &out);
+    add_replica_states(*view.topology, report, &out);
     out.heard.insert(number);
     out.heard.insert(report.linked.begin(), report.linked.end());
     out.moved.insert(report.moved.begin(), report.moved.end());

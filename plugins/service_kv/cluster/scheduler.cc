@@ -190,11 +190,23 @@ Async<> Scheduler::found(const ClusterView& view) {
   co_await control_->writer()->change(as_founded, scope_.now_ns() + kChangeNs);
 }
 
+// A young node may not have flushed yet.
+Async<bool> Scheduler::has_durable_engine() {
+  Storage* storage = shared_->storage;
+  if (storage->durable_index(kControlGroup) == 0) {
+    Awaited<Status> flushed;
+    storage->submit_flush(scope_.loop(), completion(flushed.callback()));
+    co_await flushed;
+  }
+  co_return storage->durable_index(kControlGroup) != 0;
+}
+
 Async<bool> Scheduler::plan(const ClusterView& view) {
   if (!view.topology || view.topology->control->revision == 0) co_return true;
   Look look;
   look.state = view.topology->control;
   look.seen = observe(view, scope_.now_ns());
+  if (has_running_splits(*look.state)) look.seen.has_durable_engine = co_await has_durable_engine();
   look.now_ms = shared_->host->clock()->wall_ms();
   look.gossip_keys = gossip_key_rules();
   look.memory = memory_;

@@ -39,6 +39,7 @@ struct ObservedGroup {
   uint64_t least_bytes = 0;  // the smallest estimate of a voter
   SplitReport split = {};    // of its leader
   std::string problem = {};  // of some replica, with its node's id; set even without a leader
+  bool is_forking = false;   // some replica is being copied for a split; likewise
 
   const ObservedReplica* on(uint32_t node) const {  // null: none
     for (const ObservedReplica& replica : replicas) {
@@ -73,6 +74,7 @@ struct Observations {
   std::map<uint32_t, std::string> moved;
   // Of the control group's term. The control state has a lower one while a recovery is applied.
   uint64_t epoch = 0;
+  bool has_durable_engine = false;  // on this node. Known only while a split job runs
 };
 
 }  // namespace grey::kv

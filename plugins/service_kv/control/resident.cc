@@ -16,6 +16,7 @@ namespace {
 
 constexpr uint64_t kResidentLookNs = 1'000'000'000;
 constexpr uint64_t kBusyLookNs = 200'000'000;
+constexpr uint64_t kForkLookNs = 20'000'000;
 constexpr uint64_t kLookAtOnce = 0;
 constexpr uint64_t kUnwantedQueryNs = 2'000'000'000;
 
@@ -67,9 +68,13 @@ Async<uint64_t> close_replica(ShardReplica* replica) {
   co_return kLookAtOnce;
 }
 
-}  // namespace
+// Its partition may be in use by a fork, or hold what one has left.
+bool is_unopened_fork(RouterShared* shared, const Topology& topology, uint32_t group) {
+  ReplicaLog left = ReplicaLog::none;
+  return topology.own_fork(group) && shared->consensus->replica_of(group, &left) == 0;
+}
 
-ReplicaAtStart replica_at_start(RouterShared* shared, const Topology& topology, uint32_t group) {
+ReplicaAtStart find_replica(RouterShared* shared, const Topology& topology, uint32_t group) {
   ReplicaAtStart out;
   if (topology.map.is_gone(group)) return out;
   ReplicaLog left = ReplicaLog::none;
@@ -85,7 +90,16 @@ ReplicaAtStart replica_at_start(RouterShared* shared, const Topology& topology, 
   const ReplicaPlacement* first = target.generation == 1 ? target.on(topology.own_number) : nullptr;
   if (left == ReplicaLog::none && first) out.replica = {first->replica_id, true, {}};
   if (out.replica.id != 0) open_partition(shared->storage, group, &out);
+  // Without the fork's data, it must not claim the log position that stands for that data.
+  if (topology.own_fork(group) && out.replica.applied.index == 0) out.replica.founds = false;
   return out;
+}
+
+}  // namespace
+
+ReplicaAtStart replica_at_start(RouterShared* shared, const Topology& topology, uint32_t group) {
+  if (is_unopened_fork(shared, topology, group)) return {.replica = {}, .awaits_fork = true};
+  return find_replica(shared, topology, group);
 }
 
 Resident::Resident(RouterShared* shared, Router* router)
@@ -93,6 +107,7 @@ Resident::Resident(RouterShared* shared, Router* router)
 
 void Resident::look() {
   if (scope_->stopping() || !router_->serving()) return;
+  shared_->start_forks(router_);
   for (ShardReplica* replica : router_->replicas()) {
     if (!busy_.contains(replica->group_number())) look_at(replica);
   }
@@ -147,13 +162,17 @@ void Resident::look_at(ShardReplica* replica) {
 // offline tools, find the group in the engine's control state.
 Async<uint64_t> Resident::examine(ShardReplica* replica) {
   const uint32_t group = replica->group_number();
+  if (is_unopened_fork(shared_, *router_->current_topology(), group)) {
+    const bool is_settled = co_await settle_fork(group);
+    if (!is_settled) co_return kBusyLookNs;
+  }
   const std::shared_ptr<const Topology> topology = router_->current_topology();
   ReplicaAtStart found;
   ReplicaLog left = ReplicaLog::none;
   if (topology_names_node(*topology, group) || shared_->consensus->replica_of(group, &left) != 0) {
     const Status flushed = co_await flush_engine();
     if (!flushed.ok()) co_return kBusyLookNs;
-    const auto look_up = [&] { found = replica_at_start(shared_, *topology, group); };
+    const auto look_up = [&] { found = find_replica(shared_, *topology, group); };
     const bool has_run = co_await on_worker(scope_->loop(), shared_->host->workers(), look_up);
     if (!has_run) co_return kBusyLookNs;
   }
@@ -161,6 +180,30 @@ Async<uint64_t> Resident::examine(ShardReplica* replica) {
   if (!scope_->stopping() && router_->serving() && found.replica.id != 0)
     router_->open(replica, found);
   co_return kLookAtOnce;
+}
+
+// Waits for the fork, and erases what it has built unless the replica can start with that. No log
+// knows the partition yet, so nothing else would. Returns false if it must be repeated.
+Async<bool> Resident::settle_fork(uint32_t group) {
+  const uint32_t children = router_->current_topology()->first_sibling(group);
+  while (!shared_->forks.release_children(children,
+                                          router_->map().phase(group) == GroupPhase::loading)) {
+    const bool has_slept = co_await scope_->sleep(kForkLookNs);
+    if (!has_slept) co_return false;
+  }
+  ReplicaAtStart forked;
+  const auto open_data = [&] { open_partition(shared_->storage, group, &forked); };
+  const bool has_run = co_await on_worker(scope_->loop(), shared_->host->workers(), open_data);
+  if (!has_run || scope_->stopping()) co_return false;
+  const uint64_t index = forked.replica.applied.index;
+  if (!forked.status.ok() || index > kForkIndex) co_return true;
+  if (index == kForkIndex) {
+    if (router_->current_topology()->control->groups[group].generation == 1) co_return true;
+    const Status probed = co_await erase_log(group, 1);  // see keep_leftovers()
+    if (probed.code != StatusCode::not_found) co_return true;
+  }
+  const Status erased = co_await erase_data(group);
+  co_return erased.ok();
 }
 
 // Consensus drops only a replica that its group has removed, or an empty one. An empty one

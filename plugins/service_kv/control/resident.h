@@ -39,6 +39,7 @@ class Resident {
   // The replica's group is busy until the step returns the pause before the next look.
   void start(ShardReplica* replica, Async<uint64_t> step);
   Async<uint64_t> examine(ShardReplica* replica);
+  Async<bool> settle_fork(uint32_t group);
   Async<uint64_t> persist_superseded(ShardReplica* replica, uint64_t lowest_id);
   Async<uint64_t> open(ShardReplica* replica, uint64_t replica_id);
   Async<uint64_t> drop(ShardReplica* replica, uint64_t replica_id);

@@ -6,12 +6,16 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "grey/glue/wire.h"
 
 namespace grey::kv {
 
 inline constexpr uint32_t kSplitLevel = 4;  // the feature level
+inline constexpr uint32_t kForkLevel = 6;   // likewise
+// The position of a forked child's first state, in term kBeginTerm.
+inline constexpr uint64_t kForkIndex = 1;
 // Each attempt takes two group numbers. Only a recovery that loses a plan frees them.
 inline constexpr uint32_t kMaxGroups = 65'536;
 
@@ -35,7 +39,11 @@ struct Split {
   uint64_t seal_revision = 0;  // the parent's last, once committed; the children's are higher
   uint64_t changed_ms = 0;     // the wall time at which it entered the phase
   std::string note = {};       // why it was cancelled or abandoned
+  // The nodes that build the children from their own replica of the parent. If there are none, the
+  // children start empty and load everything through their logs.
+  std::vector<uint32_t> fork_nodes = {};
 
+  bool forks() const { return !fork_nodes.empty(); }
   bool is_committed() const {
     return phase == SplitPhase::committed || phase == SplitPhase::finished;
   }

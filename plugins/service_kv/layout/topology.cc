@@ -13,6 +13,12 @@ std::pair<uint32_t, uint32_t> Topology::quorums_of(uint32_t group) const {
   return {control->cluster.write_quorum, control->cluster.read_quorum};
 }
 
+const Split* Topology::own_fork(uint32_t group) const {
+  if (map.parent_of(group) == 0) return nullptr;
+  const Split& split = control->splits.at(first_sibling(group));
+  return std::ranges::count(split.fork_nodes, own_number) != 0 ? &split : nullptr;
+}
+
 GroupOptions Topology::options_of(uint32_t group, uint64_t replica_id, bool founds) const {
   GroupOptions options{};
   options.struct_size = sizeof(options);
@@ -23,8 +29,9 @@ GroupOptions Topology::options_of(uint32_t group, uint64_t replica_id, bool foun
   if (group >= first_new_group) options.flags = kGroupIsNew;
   options.replicas = placement(group).data();
   options.replica_count = static_cast<uint32_t>(placement(group).size());
-  const uint64_t begin_index = record.begin_index();
-  if (group != kControlGroup && map.parent_of(group) == 0 && begin_index != 0) {
+  const uint64_t first_of_child = own_fork(group) ? kForkIndex : 0;
+  const uint64_t begin_index = map.parent_of(group) == 0 ? record.begin_index() : first_of_child;
+  if (group != kControlGroup && begin_index != 0) {
     options.begin_index = begin_index;
     options.begin_term = kBeginTerm;
   }

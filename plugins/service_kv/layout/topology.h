@@ -51,6 +51,12 @@ struct Topology {
   const std::vector<ReplicaPlacement>& placement(uint32_t group) const {
     return control->groups[group].replicas;
   }
+  // The split that has created the group, if this node forks for it; otherwise null.
+  const Split* own_fork(uint32_t group) const;
+  // The key in Splits of the split that has created the group, which is not a bootstrap group.
+  uint32_t first_sibling(uint32_t group) const {
+    return control->splits.contains(group) ? group : group - 1;
+  }
   // Write and read quorum of the group; 0: the majority.
   std::pair<uint32_t, uint32_t> quorums_of(uint32_t group) const;
   // How consensus is to open this node's replica; `founds`: as one of the group's first, in the

@@ -41,7 +41,7 @@ bool add_known_split(ControlState* state, const SurveyedSplit& known) {
   }
   ClusterWish& cluster = state->cluster;
   cluster.next_job = std::max(cluster.next_job, split.job + 1);
-  cluster.level = std::max(cluster.level, kSplitLevel);
+  cluster.level = std::max(cluster.level, split.forks() ? kForkLevel : kSplitLevel);
   if (cluster.next_level <= cluster.level) cluster.next_level = 0;
   return true;
 }

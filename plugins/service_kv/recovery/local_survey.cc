@@ -72,7 +72,7 @@ void inspect_open_replica(Router* router, const ShardReplica& local, SurveyedRep
 
 }  // namespace
 
-std::vector<SurveyedReplica> survey_loop(Router* router, Consensus* consensus,
+std::vector<SurveyedReplica> survey_loop(Router* router, RouterShared* shared,
                                          const std::vector<ForceOrder>& orders) {
   std::map<uint32_t, const ForceOrder*> by_group;
   for (const ForceOrder& order : orders) by_group[order.group] = &order;
@@ -82,7 +82,7 @@ std::vector<SurveyedReplica> survey_loop(Router* router, Consensus* consensus,
     replica.group = local->group_number();
     replica.node = router->current_topology()->own_number;
     // A replica that is not open is reported too, because its id must not be allocated again.
-    replica.id = consensus->replica_of(replica.group, nullptr);
+    replica.id = shared->consensus->replica_of(replica.group, nullptr);
     replica.problem = local->problem();
     replica.durable_lowest_id = local->durable_lowest_id;
     replica.corrupt = local->health().state() != RebuildState::intact || local->health().outvoted();
@@ -91,6 +91,10 @@ std::vector<SurveyedReplica> survey_loop(Router* router, Consensus* consensus,
       if (!status.ok()) replica.problem = describe(status);
     }
     if (local->group()) inspect_open_replica(router, *local, &replica);
+    // A recovery cannot start while children wait for their fork.
+    if (local->group() && replica.leader == 0 && router->map().is_live(replica.group)) {
+      shared->forks.interrupt_all();
+    }
     // It may be about to found a new child.
     if (!local->was_examined) replica.settling = true;
     if (replica.id != 0 || !replica.problem.empty() || replica.settling)

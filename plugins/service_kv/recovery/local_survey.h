@@ -10,7 +10,7 @@
 namespace grey::kv {
 
 // Carries out the orders for the router's groups and describes its replicas. On the router's loop.
-std::vector<SurveyedReplica> survey_loop(Router* router, Consensus* consensus,
+std::vector<SurveyedReplica> survey_loop(Router* router, RouterShared* shared,
                                          const std::vector<ForceOrder>& orders);
 
 }  // namespace grey::kv

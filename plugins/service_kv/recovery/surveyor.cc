@@ -53,7 +53,7 @@ Async<NodeSurvey> Surveyor::survey_here(NodeOrders orders) {
   node.level = level();
   node.epoch = topology_->control->cluster.epoch;
   const auto ask = [&](uint32_t loop) {
-    return survey_loop(shared_->routers[loop].get(), shared_->consensus, orders.forces);
+    return survey_loop(shared_->routers[loop].get(), shared_, orders.forces);
   };
   const auto parts = co_await ask_every_loop(scope_->loop(), shared_->host, ask);
   for (const auto& part : parts) {

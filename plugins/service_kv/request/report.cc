@@ -21,6 +21,8 @@ constexpr uint8_t kProblemIdsMarker = 1;  // cannot begin a JSON text
 constexpr size_t kMaxProblemIds = 8;      // per group
 // Likewise. It is sent only once a split has been planned.
 constexpr char kSplitsTopic[] = "kv.splits";
+constexpr uint8_t kHasInheritedFlag = 1;
+constexpr uint8_t kIsForkingFlag = 2;
 
 void encode_replica(const ReplicaReport& replica, VectorWriter* writer) {
   writer->number<uint64_t>(replica.replica_id);
@@ -111,7 +113,8 @@ std::string encode_split_reports(const std::vector<GroupReport>& groups) {
     if (split == SplitReport{}) continue;
     if (out.empty()) writer.number<uint8_t>(kProblemIdsMarker);
     writer.number(position);
-    writer.number(static_cast<uint8_t>(split.has_inherited));
+    writer.number(static_cast<uint8_t>((split.has_inherited ? kHasInheritedFlag : 0) |
+                                       (split.is_forking ? kIsForkingFlag : 0)));
     writer.number(static_cast<uint8_t>(split.step));
     writer.number(split.copied_bytes);
     writer.number(split.total_bytes);
@@ -125,9 +128,11 @@ void decode_split_reports(ByteView bytes, std::vector<GroupReport>* groups) {
   if (reader.number<uint8_t>() != kProblemIdsMarker) return;
   while (reader.remaining() != 0) {
     const auto position = reader.number<uint32_t>();
-    SplitReport split{reader.number<uint8_t>() != 0,
-                      static_cast<SplitStep>(reader.number<uint8_t>()), reader.number<uint64_t>(),
-                      reader.number<uint64_t>(), std::string(reader.text())};
+    const auto flags = reader.number<uint8_t>();
+    SplitReport split{
+        (flags & kHasInheritedFlag) != 0, static_cast<SplitStep>(reader.number<uint8_t>()),
+        reader.number<uint64_t>(),        reader.number<uint64_t>(),
+        std::string(reader.text()),       (flags & kIsForkingFlag) != 0};
     if (!reader.ok() || position >= groups->size() || split.step > SplitStep::sealed) return;
     (*groups)[position].split = std::move(split);
   }

@@ -42,6 +42,7 @@ struct SplitReport {
   uint64_t copied_bytes = 0;
   uint64_t total_bytes = 0;
   std::string waits_for = {};  // why the leader makes no progress
+  bool is_forking = false;     // the replica is a parent's, and is being copied
 
   bool operator==(const SplitReport&) const = default;
 };

@@ -42,6 +42,7 @@ inline constexpr uint64_t kDefaultTimeoutNs = 5'000'000'000;
 struct ReplicaAtStart {
   LocalReplica replica;  // id 0: there is none
   Status status = ok_status();
+  bool awaits_fork = false;  // the resident decides once the fork has ended
 };
 
 // All methods on its loop, unless they say otherwise.

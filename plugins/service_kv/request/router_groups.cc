@@ -17,7 +17,7 @@ void Router::begin(std::shared_ptr<const Topology> topology,
   add_routes();
   for (ShardReplica* replica : replicas_) {
     const ReplicaAtStart& start = replicas[replica->group_number()];
-    replica->was_examined = true;
+    replica->was_examined = !start.awaits_fork;
     if (start.replica.id != 0) open(replica, start);
   }
 }

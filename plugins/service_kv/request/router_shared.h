@@ -13,6 +13,7 @@
 #include "grey/consensus.h"
 #include "grey/membership_keys.h"
 #include "request/corruption_marks.h"
+#include "request/fork_board.h"
 #include "request/rewrite_budget.h"
 #include "request/txn_shared.h"
 #include "shard/fence.h"
@@ -60,6 +61,8 @@ struct RouterShared {
   std::function<void(uint32_t group)> save_replica;               // any loop; see RouteHost
   std::function<void(JournalSize, JournalSize)> journal_resized;  // likewise
   std::function<void(Router*, ShardReplica*)> drive_split;  // on the replica's loop; see RouteHost
+  std::function<void(Router*)> start_forks;                 // on the router's loop
+  ForkBoard forks;
   // On the group's loop; may be empty. Whether a backup still reads the replica.
   std::function<bool(uint32_t group)> has_backup_views;
   std::function<std::string()> access_rules;  // any loop; encoded, or empty if there are none

@@ -58,6 +58,7 @@ void ShardReplica::stop(std::function<void()> done) {
   machine_->limit_retries();
   group_->stop(completion([this, done = std::move(done)](Status) {
     group_ = {};
+    fork_source = {};
     machine_->close(completion([this, done](Status) {
       closing_ = false;
       done();
@@ -130,6 +131,7 @@ SplitReport ShardReplica::split_report() const {
   const uint32_t parent = map.parent_of(group_number_);
   SplitReport report = split_progress;
   report.has_inherited = parent != 0 && !map.is_gone(parent) && machine_ && machine_->is_complete();
+  report.is_forking = fork_progress.is_running;
   return report;
 }
 
@@ -192,6 +194,11 @@ void ShardReplica::machine_journal(JournalSize size) noexcept {
 void ShardReplica::machine_fenced(const FenceId& id, FencedView view) noexcept {
   view.generation = health_.generation();
   host_->fenced(group_number_, id, std::move(view));
+}
+
+void ShardReplica::machine_forks(const FencedView& state) noexcept {
+  fork_source = {state, machine_->split().handover, split_throttle_.journaled_bytes()};
+  fork_source.state.generation = health_.generation();
 }
 
 bool ShardReplica::propose_upkeep(const Buffer& command, Proposal* proposal) {

@@ -31,6 +31,19 @@ struct LocalReplica {
   AppliedState applied{};  // the position of its partition
 };
 
+// A parent at the entry that begins a fork.
+struct ForkSource {
+  FencedView state = {};
+  Handover handover = {};
+  uint64_t journaled_bytes = 0;  // see SplitThrottle
+};
+
+struct ForkProgress {
+  bool is_running = false;
+  bool lacks_space = false;
+  uint64_t copied_bytes = 0;
+};
+
 class ReplicaObserver {
  public:
   // The role, the leader or the data has changed.
@@ -117,6 +130,8 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   bool has_split_driver = false;
   SplitReport split_progress;
   uint64_t drains_until_ns = 0;  // it starts no cross-shard transaction before then
+  ForkSource fork_source;        // until the fork takes it
+  ForkProgress fork_progress;    // set by the fork
 
  private:
   bool has_split_work() const;
@@ -136,6 +151,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   void machine_sessions(const SessionCounts& counts) noexcept override;
   void machine_journal(JournalSize size) noexcept override;
   void machine_fenced(const FenceId& id, FencedView view) noexcept override;
+  void machine_forks(const FencedView& state) noexcept override;
   void machine_timed(ShardTime soonest) noexcept override { keeper_->timed(soonest); }
   bool may_send_snapshot() noexcept override { return health_.may_send_snapshot(); }
   bool prepare_install() noexcept override { return health_.prepare_install(); }

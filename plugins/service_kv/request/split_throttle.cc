@@ -58,9 +58,8 @@ void SplitThrottle::proposed(Operation* write, uint64_t now_ns) {
 }
 
 void SplitThrottle::journal_grew(uint64_t bytes) {
-  if (until_ns_ == 0) return;
-  credit_ -= static_cast<int64_t>(bytes);
   journaled_bytes_ += bytes;
+  if (until_ns_ != 0) credit_ -= static_cast<int64_t>(bytes);
 }
 
 // Writers do not owe what they wrote during a stall.

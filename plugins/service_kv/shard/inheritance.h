@@ -30,6 +30,8 @@ struct InheritedRecord {
   uint32_t slot = 0;  // of the last three rules
   LeaseId lease{};    // of the last two
 
+  // The others depend on each other or go to both children, and travel through the children's logs.
+  bool is_forked() const { return rule == Inheritance::key; }
   bool belongs_to(SlotRange child) const {
     return rule >= Inheritance::key ? child.contains(slot) : rule != Inheritance::none;
   }

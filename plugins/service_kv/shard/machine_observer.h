@@ -42,6 +42,8 @@ class MachineObserver {
   virtual void machine_txns_changed() noexcept {}
   // The seal of a split is being applied.
   virtual void machine_seals() noexcept {}
+  // The entry that begins a fork has been applied, and `state` is the state after it.
+  virtual void machine_forks(const FencedView& /*state*/) noexcept {}
   // A batch has changed the watch history.
   virtual void machine_history_changed() noexcept {}
   // The size of the change journal after a batch.

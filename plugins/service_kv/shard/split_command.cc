@@ -9,6 +9,8 @@ namespace grey::kv {
 namespace {
 
 constexpr uint8_t kSplitCommandVersion = 1;
+constexpr uint8_t kIgnoresLocksFlag = 1;
+constexpr uint8_t kBeginsForkFlag = 2;
 
 void write_split_load(const SplitCommand& command, WireWriter<>* writer) {
   writer->number(command.parent);
@@ -52,7 +54,8 @@ Buffer encode_split_command(const SplitCommand& command) {
   writer.number(static_cast<uint8_t>(CommandType::split));
   writer.number(kSplitCommandVersion);
   writer.number(static_cast<uint8_t>(command.verb));
-  writer.number(static_cast<uint8_t>(command.ignores_locks));
+  writer.number(static_cast<uint8_t>((command.ignores_locks ? kIgnoresLocksFlag : 0) |
+                                     (command.forks ? kBeginsForkFlag : 0)));
   writer.number(command.attempt);
   if (command.verb == SplitVerb::begin) {
     writer.number(command.plan.children);
@@ -71,11 +74,12 @@ Status decode_split_command(ByteView bytes, SplitCommand* out) {
   out->verb = static_cast<SplitVerb>(reader.number<uint8_t>());
   const auto flags = reader.number<uint8_t>();
   if (reader.ok() &&
-      (version != kSplitCommandVersion || out->verb > SplitVerb::open || flags > 1)) {
+      (version != kSplitCommandVersion || out->verb > SplitVerb::open || flags > kBeginsForkFlag)) {
     return make_status(StatusCode::incompatible,
                        "the log contains a split command from a newer version; upgrade this node");
   }
-  out->ignores_locks = flags != 0;
+  out->ignores_locks = flags == kIgnoresLocksFlag;
+  out->forks = flags == kBeginsForkFlag;
   out->attempt = reader.number<uint64_t>();
   if (out->verb == SplitVerb::begin) {
     out->plan = {reader.number<uint32_t>(), reader.number<uint64_t>()};

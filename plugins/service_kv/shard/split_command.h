@@ -26,12 +26,21 @@ enum class SplitVerb : uint8_t {
 };
 
 // A cursor is a stage followed by an engine key of the parent, so cursors rise as loading proceeds.
+inline constexpr char kForkedStage = 0;  // as the next, without the records that a fork has copied
 inline constexpr char kCopyStage =
     1;  // the parent's records, each as it was at some time after `begin`
 inline constexpr char kReplayStage = 2;  // the pieces of its journal
 
 inline std::string first_split_cursor() {
   return {kCopyStage, '\0'};
+}
+
+inline std::string forked_split_cursor() {
+  return {kForkedStage, '\0'};
+}
+
+inline bool is_before_replay(std::string_view cursor) {
+  return !cursor.empty() && cursor.front() < kReplayStage;
 }
 
 // Views borrow from what it was decoded from.
@@ -42,6 +51,7 @@ struct SplitCommand {
   // Of `begin`.
   SplitPlanId plan = {};
   uint64_t bytes = 0;
+  bool forks = false;
 
   // Of `seal`. Only for a parent that has already been replaced, whose locks nothing resolves.
   bool ignores_locks = false;

@@ -19,21 +19,26 @@ constexpr uint64_t kSplitJournalBytes = uint64_t{1} << 30;
 // An attempt copies and then seals, and it can be aborted in either phase.
 [[maybe_unused]] bool is_handover_step(const Handover& from, const Handover& to) {
   if (to.phase == HandoverPhase::none) return from.phase != HandoverPhase::none;
-  if (to.phase == HandoverPhase::copying) return from.phase == HandoverPhase::none;
-  return from.phase == HandoverPhase::copying && from.attempt == to.attempt;
+  return to.phase == HandoverPhase::sealed && from.phase == HandoverPhase::copying &&
+         from.attempt == to.attempt;
 }
 
 void set_handover(AppliedTxns* txns, Handover handover) {
   assert(is_handover_step(txns->table().split.handover, handover));
-  txns->set_split({std::move(handover), txns->table().split.intake});
+  const SplitState& state = txns->table().split;
+  txns->set_split({std::move(handover), state.intake, state.fork});
 }
 
 bool begin_handover(const ApplyContext& context, const SplitCommand& command) {
   if (context.txns->table().split.handover.phase != HandoverPhase::none) return false;
   context.journal->open_for_split(kSplitJournalBytes + command.bytes);
   assert(context.journal->serves_split() && "writes during the copy are journaled");
-  set_handover(context.txns,
-               {HandoverPhase::copying, command.plan, context.revision(), command.bytes});
+  SplitState state = context.txns->table().split;
+  state.handover = {HandoverPhase::copying, command.plan, context.revision(), command.bytes};
+  if (command.forks && command.plan.follows(state.fork.plan)) {
+    state.fork = {command.plan, context.revision()};
+  }
+  context.txns->set_split(std::move(state));
   return true;
 }
 

@@ -98,11 +98,38 @@ struct SplitTest : ShardLogTest, ::testing::WithParamInterface<bool> {
     return lease;
   }
 
+  void machine_forks(const FencedView& state) noexcept override { forks.push_back(state); }
+
+  std::vector<FencedView> forks;
   const std::string replay_cursor{kReplayStage};
   std::unique_ptr<KvMachine> other =
       std::make_unique<KvMachine>(loop(), &storage, kChild, AppliedState{}, this);
   uint64_t other_index = 0;
 };
+
+TEST_P(SplitTest, APlanForksOnce) {
+  const auto begin_and_abort = [this](SplitPlanId plan) {
+    propose(encode_split_command({.verb = SplitVerb::begin, .plan = plan, .forks = true}));
+    const uint64_t begun = attempt();
+    EXPECT_EQ(propose(encode_split_command({SplitVerb::abort, begun})), KvCode::ok);
+    return begun;
+  };
+  EXPECT_FALSE(machine->has_passed_fork({5, 0}));
+  const uint64_t first = begin_and_abort({5, 0});
+  EXPECT_TRUE(machine->has_passed_fork({5, 0}));
+  begin_and_abort({5, 0});
+  begin_and_abort({3, 0});
+  ASSERT_EQ(forks.size(), 1U);
+  AppliedState position{};
+  forks[0].view->position(&position.index, &position.term);
+  EXPECT_EQ(position.index, first);
+
+  begin_and_abort({3, 1});  // after a recovery, which may reuse group numbers
+  EXPECT_EQ(forks.size(), 2U);
+  SplitState decoded;
+  ASSERT_TRUE(decode_split_state(view_of(encode_split_state(machine->split())), &decoded).ok());
+  EXPECT_EQ(decoded, machine->split());
+}
 
 // The slot of {b} belongs to the child, and that of {a} to its sibling.
 TEST_P(SplitTest, TheChildGetsItsKeysAsOfTheSeal) {

@@ -140,7 +140,7 @@ Status continue_intake(const ApplyContext& context, const SplitCommand& load, In
   context.clock->adopt(load.time);
   intake->cursor = load.to;
   for (const ScanItem& record : load.records) {
-    if (load.from.front() == kCopyStage) intake->bytes += record.key.size + record.value.size;
+    if (is_before_replay(load.from)) intake->bytes += record.key.size + record.value.size;
   }
   if (!is_last) return status;
   take_over(context, load, std::move(tables));

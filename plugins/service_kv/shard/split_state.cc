@@ -6,7 +6,8 @@ namespace grey::kv {
 
 namespace {
 
-constexpr uint8_t kSplitStateVersion = 1;
+constexpr uint8_t kSplitStateVersion = 2;
+constexpr uint8_t kVersionWithoutFork = 1;
 
 }  // namespace
 
@@ -27,7 +28,8 @@ std::string encode_split_state(const SplitState& state) {
   const Handover& handover = state.handover;
   std::string bytes;
   WireWriter writer(&bytes);
-  writer.number(kSplitStateVersion);
+  const bool has_fork = state.fork.attempt != 0;
+  writer.number(has_fork ? kSplitStateVersion : kVersionWithoutFork);
   writer.number(static_cast<uint8_t>(handover.phase));
   writer.number(handover.plan.children);
   writer.number(handover.plan.epoch);
@@ -36,6 +38,11 @@ std::string encode_split_state(const SplitState& state) {
   writer.number(handover.seal_revision);
   writer.text(handover.tables);
   write_intake(state.intake, &writer);
+  if (has_fork) {
+    writer.number(state.fork.plan.children);
+    writer.number(state.fork.plan.epoch);
+    writer.number(state.fork.attempt);
+  }
   return bytes;
 }
 
@@ -54,6 +61,11 @@ Status decode_split_state(ByteView bytes, SplitState* out) {
   handover.seal_revision = reader.number<uint64_t>();
   handover.tables = reader.text();
   out->intake = read_intake(&reader);
+  out->fork = {};
+  if (version == kSplitStateVersion) {
+    out->fork.plan = {reader.number<uint32_t>(), reader.number<uint64_t>()};
+    out->fork.attempt = reader.number<uint64_t>();
+  }
   const bool is_valid = version != 0 && reader.done() && handover.phase <= HandoverPhase::sealed;
   return is_valid ? ok_status() : make_status(StatusCode::corruption, "malformed split state");
 }

@@ -19,6 +19,9 @@ struct SplitPlanId {
   uint64_t epoch = 0;
 
   bool operator==(const SplitPlanId&) const = default;
+  bool follows(const SplitPlanId& other) const {
+    return epoch != other.epoch ? epoch > other.epoch : children > other.children;
+  }
 };
 
 enum class HandoverPhase : uint8_t {
@@ -51,9 +54,19 @@ struct Intake {
   bool operator==(const Intake&) const = default;
 };
 
+// In a parent: the latest entry at which its replicas were to fork. A plan has only one, because
+// children that were forked at different entries would differ at the same log position.
+struct ForkPoint {
+  SplitPlanId plan = {};
+  uint64_t attempt = 0;  // 0: there is none
+
+  bool operator==(const ForkPoint&) const = default;
+};
+
 struct SplitState {
-  Handover handover;
-  Intake intake;
+  Handover handover = {};
+  Intake intake = {};
+  ForkPoint fork = {};
 
   bool operator==(const SplitState&) const = default;
 };

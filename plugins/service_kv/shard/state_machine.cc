@@ -210,8 +210,11 @@ Status KvMachine::finish_batch() {
   for_each_part([](auto& part) { part.batch_written(); });
   if (history_changed) observer_->machine_history_changed();
   if (keys_.soonest_expiry() != 0) observer_->machine_timed(keys_.soonest_expiry());
-  if (has_type(view_of(last.payload), CommandType::split)) split_applied();
-  if (!is_fence(view_of(last.payload)) || is_sealed() || !is_complete()) return next_batch();
+  const bool is_split = has_type(view_of(last.payload), CommandType::split);
+  const bool forks = is_split && split().fork.attempt == position_;
+  awaits_view_ = forks || (is_fence(view_of(last.payload)) && !is_sealed() && is_complete());
+  if (is_split) split_applied();
+  if (!awaits_view_) return next_batch();
   view_by_ns_ = engine_.loop()->now_ns() + kViewPatienceNs;
   return open_view();
 }
@@ -243,12 +246,22 @@ Status KvMachine::open_view() {
     view_timer_->arm(now_ns + kEngineBusyRetryNs);
     return make_status(StatusCode::would_block);
   }
+  awaits_view_ = false;
+  if (!status.ok()) return next_batch();
+  FencedView state{Ref<StorageView>::adopt(view), clock_.stored()};
   Fence fence;
   const ByteView bytes = view_of(entries_[batch_end_ - 1].payload);
-  if (status.ok() && decode_fence(bytes, &fence).ok()) {
-    observer_->machine_fenced(fence.id, {Ref<StorageView>::adopt(view), clock_.stored()});
+  if (!is_fence(bytes)) {
+    observer_->machine_forks(state);
+  } else if (decode_fence(bytes, &fence).ok()) {
+    observer_->machine_fenced(fence.id, std::move(state));
   }
   return next_batch();
+}
+
+bool KvMachine::has_passed_fork(SplitPlanId plan) const {
+  const ForkPoint& fork = split().fork;
+  return txns_.known() && !plan.follows(fork.plan) && position_ >= fork.attempt && !awaits_view_;
 }
 
 void KvMachine::resume(Status status) {
@@ -259,6 +272,7 @@ void KvMachine::resume(Status status) {
 }
 
 void KvMachine::batch_cancelled() {
+  awaits_view_ = false;
   usage_.invalidate();
   entries_ = nullptr;
   std::exchange(later_, nullptr)->complete(make_status(StatusCode::cancelled));

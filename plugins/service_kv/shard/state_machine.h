@@ -104,6 +104,8 @@ class KvMachine final : public StateMachine, private StateSize, private BatchOwn
   // Valid once txns() is known. It includes the batch that is being applied.
   const SplitState& split() const { return txns_.table().split; }
   bool is_sealed() const { return split().handover.phase == HandoverPhase::sealed; }
+  // Whether it is too late for MachineObserver::machine_forks() to report the plan's fork.
+  bool has_passed_fork(SplitPlanId plan) const;
   // False for a child until the engine has everything that it inherits.
   bool is_complete() const { return !is_child_ || intake_is_written_; }
 
@@ -193,6 +195,7 @@ class KvMachine final : public StateMachine, private StateSize, private BatchOwn
       [this] { batch_.out_of_retries() ? batch_cancelled() : resume(open_view()); }};
   Ref<Timer> view_timer_;
   uint64_t view_by_ns_ = 0;
+  bool awaits_view_ = false;
 
   bool has_unfinished_install_ = false;
 };

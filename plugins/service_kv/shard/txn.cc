@@ -65,7 +65,7 @@ void put_txn(const Txn& txn, Bytes* out) {
   writer.number(static_cast<uint8_t>(CommandType::txn));
   writer.number(kTxnVersion);
   writer.number(txn.is_stamped() ? kStamped : uint8_t{0});
-  writer.number(uint8_t{0});
+  writer.number(static_cast<uint8_t>(txn.puts_blindly));
   if (txn.is_stamped()) writer.number(txn.stamp);
   writer.number(static_cast<uint32_t>(txn.compares.size()));
   writer.number(static_cast<uint32_t>(txn.then.size()));
@@ -198,7 +198,8 @@ Status decode_txn(ByteView bytes, Txn* out) {
   reader.number<uint8_t>();
   const auto version = reader.number<uint8_t>();
   const auto flags = reader.number<uint8_t>();
-  const auto reserved = reader.number<uint8_t>();
+  const auto is_blind = reader.number<uint8_t>();
+  out->puts_blindly = is_blind != 0;
   if (flags == kStamped) out->stamp = reader.number<uint64_t>();
   const auto compares = reader.number<uint32_t>();
   const auto then = reader.number<uint32_t>();
@@ -206,7 +207,7 @@ Status decode_txn(ByteView bytes, Txn* out) {
   const Status newer =
       make_status(StatusCode::incompatible,
                   "the log contains a transaction from a newer version; upgrade this node");
-  if (reader.ok() && (version != kTxnVersion || (flags | kStamped) != kStamped || reserved != 0))
+  if (reader.ok() && (version != kTxnVersion || (flags | kStamped) != kStamped || is_blind > 1))
     return newer;
   take_compares(compares, &reader, &out->compares);
   if (!take_operations(then, &reader, &out->then) ||

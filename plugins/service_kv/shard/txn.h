@@ -51,11 +51,15 @@ uint32_t flags_of(TxnVerb verb);
 // What the first level does not know.
 bool needs_time_level(const TxnOperation& operation);
 
+inline constexpr uint32_t kBlindPutLevel = 6;  // the feature level
+
 struct Txn {
   std::vector<TxnCompare> compares;     // all must hold
   std::vector<TxnOperation> then;       // if they do
   std::vector<TxnOperation> otherwise;  // if they do not
   ShardTime stamp = 0;                  // see is_stamped(), and stamped() of command.h
+  // Keys that it only overwrites are not read, as with a plain put. Needs kBlindPutLevel.
+  bool puts_blindly = false;
 
   // Whether any of its operations may write a value: what a full disk has no room for.
   bool puts() const;

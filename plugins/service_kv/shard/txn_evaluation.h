@@ -32,7 +32,7 @@ class TxnEvaluation {
   TxnEvaluation(const Txn* program, uint64_t result_bytes);
 
   // Keys that are only overwritten are then not read, and keep an outdated timer. The command `txn`
-  // must not use it, because released versions erase that timer.
+  // may use it only with Txn::puts_blindly, because released versions erase that timer.
   void skip_needless_reads() { reads_all_ = false; }
   // Call it first, and again after would_block.
   Status read(UserKeys* keys);

@@ -35,7 +35,8 @@ class EntryEvaluation {
         evaluation_(program, std::min(result_bytes, result_space(context))) {}
 
   Status read() {
-    if (is_txn_part(context_.command())) evaluation_.skip_needless_reads();
+    if (program_->puts_blindly || is_txn_part(context_.command()))
+      evaluation_.skip_needless_reads();
     const Status status = evaluation_.read(context_.keys);
     if (status.ok() && evaluation_.needs_erase_tracking()) {
       context_.txns->track_erases(context_.revision());

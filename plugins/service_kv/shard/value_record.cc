@@ -5,6 +5,11 @@
 #include <cstring>
 
 namespace grey::kv {
+namespace {
+
+constexpr uint64_t kRevisionOffset = 2;
+
+}  // namespace
 
 void encode_value_record(const ValueRecord& record, uint8_t* out) {
   WireMemory memory(out);
@@ -34,6 +39,16 @@ Status decode_value_record(ByteView bytes, ValueRecord* out) {
                        "a value record was written by a newer version; upgrade this node");
   }
   return ok_status();
+}
+
+uint64_t stored_revision(ByteView record) {
+  if (record.size < kRevisionOffset + sizeof(uint64_t)) return 0;
+  return WireReader({record.data + kRevisionOffset, sizeof(uint64_t)}).number<uint64_t>();
+}
+
+void set_stored_revision(uint64_t revision, uint8_t* record) {
+  WireMemory memory(record + kRevisionOffset);
+  WireWriter(&memory).number(revision);
 }
 
 }  // namespace grey::kv

@@ -40,6 +40,10 @@ void encode_value_record(const ValueRecord& record, uint8_t* out);
 // `corruption` or, for a newer version, `incompatible`.
 Status decode_value_record(ByteView bytes, ValueRecord* out);
 
+// These need only the head of a record. 0 if that is too short.
+uint64_t stored_revision(ByteView record);
+void set_stored_revision(uint64_t revision, uint8_t* record);
+
 }  // namespace grey::kv
 
 #endif  // GREY_SERVICE_KV_VALUE_RECORD_H_

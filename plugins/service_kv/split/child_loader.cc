@@ -46,7 +46,7 @@ bool ChildLoader::has_foreign_child() const {
 
 bool ChildLoader::is_replaying() const {
   return std::ranges::all_of(
-      intakes_, [](const auto& each) { return each && !each->cursor.starts_with(kCopyStage); });
+      intakes_, [](const auto& each) { return each && !is_before_replay(each->cursor); });
 }
 
 uint64_t ChildLoader::loaded_bytes() const {
@@ -149,6 +149,7 @@ void ChildLoader::send_page(Round* round, const ParentPage& page, const Handover
   std::array loads{load_for(0), load_for(1)};
   for (const ScanItem& record : page.records) {
     const InheritedRecord inherited = classify_record(record.key);
+    if (inherited.is_forked() && round->cursor.starts_with(kForkedStage)) continue;
     for (SplitCommand& load : loads) {
       if (inherited.belongs_to(load.slots)) load.records.push_back(record);
     }
@@ -166,7 +167,7 @@ void ChildLoader::send_page(Round* round, const ParentPage& page, const Handover
     round->calls.push_back(send(round, child, encode_split_command(load)));
   }
   const uint64_t bytes = page.bytes();
-  (round->cursor.starts_with(kCopyStage) ? sent_.copied : sent_.replayed) += bytes;
+  (is_before_replay(round->cursor) ? sent_.copied : sent_.replayed) += bytes;
   round->weight += LoadWindow::weight(bytes, page.records.size());
   round->cursor = page.next;
 }

@@ -26,9 +26,9 @@ struct ParentRangeEnd {
 // The journal after `attempt` grows while it is read, and is left to the second stage.
 ParentRangeEnd parent_range_end(char stage, std::string_view start, uint64_t attempt) {
   if (stage == kReplayStage) return {journal_end_key(), ""};
-  if (start < journal_end_key())
-    return {journal_key_after(attempt), kCopyStage + journal_end_key()};
-  return {std::string(1, static_cast<char>(kDataEnd)), kReplayStage + journal_key_after(attempt)};
+  if (start < journal_end_key()) return {journal_key_after(attempt), stage + journal_end_key()};
+  const uint8_t end = stage == kForkedStage ? kDataPrefix : kDataEnd;
+  return {std::string(1, static_cast<char>(end)), kReplayStage + journal_key_after(attempt)};
 }
 
 }  // namespace

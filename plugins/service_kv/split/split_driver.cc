@@ -11,6 +11,7 @@
 #include "layout/revision_floor.h"
 #include "runtime/loops.h"
 #include "shard/engine_backlog.h"
+#include "shard/revision.h"
 #include "split/auto_split.h"
 #include "split/parent_pages.h"
 #include "split/split_edits.h"
@@ -20,6 +21,7 @@ namespace grey::kv {
 namespace {
 
 constexpr uint64_t kSplitRetryNs = 100'000'000;
+constexpr uint64_t kForkWaitNs = 20'000'000;
 constexpr uint64_t kSplitCallNs = 2'000'000'000;
 constexpr uint64_t kDrainNs = 1'000'000'000;
 constexpr uint64_t kMaxDrainNs = 4'000'000'000;  // where commits are slow
@@ -191,7 +193,16 @@ Async<SplitDriver::Pause> SplitDriver::drive_plan(SplitPlanId plan, const Split&
   if (split.cancelled) return abandon(plan, "", false);
   if (split.epoch != topology.control->cluster.epoch)
     return abandon(plan, "a recovery interrupted it", false);
-  if (parent.phase == HandoverPhase::none) return measure(plan);
+  if (parent.phase == HandoverPhase::none) {
+    if (!split.forks() || plan.follows(replica_->machine()->split().fork.plan))
+      return measure(plan);
+    return abandon(plan, "the changes during the copy exceeded their limit or the free disk space",
+                   false);
+  }
+  if (split.forks() && !loader) {
+    replica_->split_progress.step = SplitStep::copying;
+    if (replica_->fork_progress.is_running) return await_fork();
+  }
   if (loader && loader->is_current()) return drain_and_seal(plan, parent.attempt);
   return load(plan, parent.attempt);
 }
@@ -240,6 +251,8 @@ Async<SplitDriver::Pause> SplitDriver::abort_unplanned() {
 
 Async<SplitDriver::Pause> SplitDriver::measure(SplitPlanId plan) {
   if (const std::optional<Pause> pause = pause_before_read()) co_return *pause;
+  // The recovery may have cut a fork off the log, and will end this plan.
+  if (epoch_of(term_) > plan.epoch) co_return retry();
   replica_->split_progress.step = SplitStep::measuring;
   SlotCensus& census =
       progress_.census ? *progress_.census : progress_.census.emplace(router_->map().slots(group_));
@@ -274,7 +287,17 @@ Async<SplitDriver::Pause> SplitDriver::begin_copy(SplitPlanId plan, const SlotCe
                        " times; free disk space or reduce the writes",
                    true);
   }
-  return propose({.verb = SplitVerb::begin, .plan = plan, .bytes = census.bytes()});
+  const bool forks = state.splits.at(plan.children).forks();
+  return propose({.verb = SplitVerb::begin, .plan = plan, .bytes = census.bytes(), .forks = forks});
+}
+
+Async<SplitDriver::Pause> SplitDriver::await_fork() {
+  const ForkProgress& fork = replica_->fork_progress;
+  replica_->split_progress.copied_bytes = fork.copied_bytes;
+  replica_->split_progress.total_bytes = std::max(handover().bytes, fork.copied_bytes);
+  if (fork.lacks_space)
+    co_return retry("its leader has no disk space; free some, or cancel the split");
+  co_return Pause{kForkWaitNs};
 }
 
 // A long wait is divided, because it would hold up a cancellation.

@@ -44,6 +44,7 @@ class SplitDriver final {
   Async<Pause> abort_unplanned();
   Async<Pause> measure(SplitPlanId plan);
   Async<Pause> begin_copy(SplitPlanId plan, const SlotCensus& census);
+  Async<Pause> await_fork();
   Async<Pause> load(SplitPlanId plan, uint64_t attempt);
   Async<Pause> drain_and_seal(SplitPlanId plan, uint64_t attempt);
   Async<Pause> commit(SplitPlanId plan);

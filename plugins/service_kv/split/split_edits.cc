@@ -29,7 +29,7 @@ void clear_target(GroupTarget* target) {
 
 // The second child prefers another leader, which spreads the work of loading and serving.
 uint32_t plan_split(ControlState* state, uint32_t parent, uint64_t job, uint64_t bytes,
-                    uint64_t now_ms) {
+                    uint64_t now_ms, bool forks) {
   const SlotRange slots = state->shard_map().slots(parent);
   const auto children = static_cast<uint32_t>(state->groups.size());
   state->splits[children] = {.parent = parent,
@@ -42,6 +42,7 @@ uint32_t plan_split(ControlState* state, uint32_t parent, uint64_t job, uint64_t
   target.generation = target.next_replica_id = 1;
   for (const ReplicaPlacement& replica : state->groups[parent].replicas) {
     target.replicas.push_back({target.next_replica_id++, replica.node_number, replica.role});
+    if (forks) state->splits[children].fork_nodes.push_back(replica.node_number);
   }
   state->groups.push_back(target);
   std::rotate(target.replicas.begin(), target.replicas.begin() + 1, target.replicas.end());

@@ -14,6 +14,8 @@ constexpr std::string_view kAllShardsSubject = "all shards";
 constexpr std::string_view kShardSubject = "shard ";
 constexpr std::string_view kAutomaticSuffix = " (automatic)";
 constexpr uint64_t kReplanPauseMs = 500;  // doubles with each attempt
+// Later plans copy through the logs, which survives restarts and needs no long-lived view.
+constexpr uint32_t kForkingPlans = 2;
 constexpr size_t kNamedFailures = 5;
 
 bool is_running_split(const Job& job) {
@@ -81,10 +83,19 @@ std::string placement_change(const SplitPlanner& planner, uint32_t children, con
   return moves ? "its replicas had to move" : "";
 }
 
+// The children of such a split are not open yet.
+bool awaits_forks(const Split& split, const ObservedGroup& parent) {
+  return split.forks() && (parent.is_forking || parent.split.step < SplitStep::copying);
+}
+
 std::string leaderless_note(const SplitPlanner& planner, uint32_t children) {
   for (const uint32_t child : {children, children + 1}) {
     const std::string& problem = planner.observed(child).problem;
     if (!problem.empty()) return "the new shards could not start: " + problem;
+  }
+  if (planner.state().splits.at(children).forks()) {
+    return "no node could finish its copy, or the new shards elected no leader; see the nodes' "
+           "logs";
   }
   return "the new shards elected no leader; check in the nodes' logs that the storage and "
          "consensus plugins can add shards";
@@ -103,7 +114,8 @@ void finish_or_cancel(ControlState* state, const Observations& seen, LeaderlessS
       cancel_split(state, children, std::move(why));
     }
     // An outage that affects the parent too says nothing about the children.
-    if (!planner.observed(split.parent).known) continue;
+    const ObservedGroup& parent = planner.observed(split.parent);
+    if (!parent.known || awaits_forks(split, parent)) continue;
     if (planner.observed(children).known && planner.observed(children + 1).known) continue;
     const uint64_t since_ns = leaderless->emplace(children, seen.at_ns).first->second;
     still[children] = since_ns;
@@ -164,7 +176,10 @@ void advance_split_job(ControlState* state, const Observations& seen, Job* job, 
     if (task.stage != SplitStage::waiting || !planner.can_start(task.parent)) continue;
     const uint64_t pause_ms = task.attempts == 0 ? 0 : kReplanPauseMs << task.attempts;
     if (ms_between(now_ms, task.abandoned_ms) < pause_ms) continue;
-    plan_split(state, task.parent, job->id, planner.observed(task.parent).bytes, now_ms);
+    // A volatile engine is rebuilt from its logs, which must therefore have all keys.
+    const bool forks = state->cluster.level >= kForkLevel && seen.has_durable_engine &&
+                       task.attempts < kForkingPlans;
+    plan_split(state, task.parent, job->id, planner.observed(task.parent).bytes, now_ms, forks);
     planner.occupy_nodes(task.parent);
   }
   if (is_over) end_split_job(planner, tasks, job, now_ms);

@@ -125,6 +125,50 @@ TEST_F(SplitJobTest, FailsIfTheChildrenNeverElectALeader) {
   EXPECT_THAT(job.note, HasSubstr("elected no leader"));
 }
 
+TEST_F(SplitJobTest, OnlyTheFirstPlansFork) {
+  cluster.state.cluster.level = kForkLevel;
+  cluster.seen.has_durable_engine = true;
+  begin(1);
+  std::vector<size_t> fork_nodes;
+  for (int plan = 0; plan < 3; ++plan) {
+    look();
+    fork_nodes.push_back(cluster.state.splits.rbegin()->second.fork_nodes.size());
+    abandon(false);
+  }
+  EXPECT_THAT(fork_nodes, ElementsAre(3, 3, 0));
+  for (const auto& [children, split] : cluster.state.splits) {
+    std::string bytes;
+    WireWriter writer(&bytes);
+    encode(split, &writer);
+    WireReader reader(view_of(bytes));
+    Split decoded;
+    EXPECT_TRUE(decode(&reader, &decoded) && reader.done() && decoded == split);
+  }
+}
+
+TEST_F(SplitJobTest, NoPlanForksWithAVolatileEngine) {
+  cluster.state.cluster.level = kForkLevel;
+  begin(1);
+  look();
+  EXPECT_FALSE(cluster.state.splits.begin()->second.forks());
+}
+
+TEST_F(SplitJobTest, ChildrenNeedNoLeaderUntilTheForksHaveEnded) {
+  cluster.state.cluster.level = kForkLevel;
+  cluster.seen.has_durable_engine = true;
+  stuck = true;
+  begin(1);
+  const auto is_cancelled_later = [this](SplitStep step, bool is_forking) {
+    cluster.group(1).split.step = step;
+    cluster.group(1).is_forking = is_forking;
+    for (int i = 0; i < 60; ++i) look();
+    return cluster.state.splits.begin()->second.cancelled;
+  };
+  EXPECT_FALSE(is_cancelled_later(SplitStep::measuring, false));
+  EXPECT_FALSE(is_cancelled_later(SplitStep::copying, true));
+  EXPECT_TRUE(is_cancelled_later(SplitStep::copying, false));
+}
+
 TEST_F(SplitJobTest, OnlyARecoveryKeepsASealedParentFromGivingUp) {
   begin(1);
   look();

@@ -78,6 +78,11 @@ void TxnDraft::take(const KvTxnOperation* operations, uint32_t count,
   }
 }
 
+void TxnDraft::allow_blind_puts() {
+  const Topology* topology = router_->current_topology().get();
+  txn_.puts_blindly = topology && topology->control->cluster.level >= kBlindPutLevel;
+}
+
 void TxnDraft::check(const TxnOperation& operation) {
   if (needs_time_level(operation)) refuse(of_time_.code, of_time_.message);
   if (operation.ttl_ms != 0 && flags_of(operation.verb) == 0) {

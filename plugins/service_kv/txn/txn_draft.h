@@ -25,6 +25,8 @@ class TxnDraft {
 
   // Returns the first reason to refuse it, or ok.
   Refusal take(const KvTxnRequest& request);
+  // Call it after the session's fingerprint is taken, which must not depend on the feature level.
+  void allow_blind_puts();
   const Txn& txn() const { return txn_; }
   uint64_t bytes() const { return bytes_; }  // of keys and values
   bool may_lock() const { return may_lock_; }

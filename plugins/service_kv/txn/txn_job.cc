@@ -228,6 +228,7 @@ void start_txn(RouterShared* shared, Router* router, const KvTxnRequest& request
   if (!draft->txn().only_reads()) {
     settings.abort_on_error = options.abort_on_error != 0;
     if (options.has_session != 0) settings.session = session_for(draft->txn(), options, *shared);
+    draft->allow_blind_puts();
     if (settings.session) settings.session->over_quota = over_quota;
     settings.recalls_results = settings.session && (options.flags & kKvRecallResults) != 0;
   }

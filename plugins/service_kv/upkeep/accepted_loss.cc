@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "backup/partition_filler.h"
+#include "backup/restoring/restored_storage.h"
 #include "cluster/genesis_store.h"
 #include "grey/glue/finding.h"
 #include "layout/growth_marker.h"
@@ -198,6 +199,9 @@ Status AcceptedLoss::accept(bool only_tell, Examiner* examiner, ErrorText* error
   if (!log || (!storage && !only_tell)) {
     return fail(make_status(StatusCode::unsupported), "not supported by this node's plugins");
   }
+  const auto restored = make_ref<RestoredStorage>(storage);
+  restored->set_cluster(record);
+  if (storage) storage = restored.get();
   const uint32_t own_number = record.members[0].number;
   const auto bootstrap = make_topology(record, own_number, 0);
   auto state = std::make_shared<ControlState>(*bootstrap->control);

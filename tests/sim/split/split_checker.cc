@@ -5,7 +5,9 @@
 
 #include "grey/glue/mark.h"
 #include "shard/command_type.h"
+#include "shard/revision.h"
 #include "shard/value_record.h"
+#include "split/fork/child_import.h"
 
 namespace grey::sim {
 namespace {
@@ -46,10 +48,40 @@ void SplitChecker::applied(uint32_t group, const CommittedEntry& entry, const En
     }
     return;
   }
+  const kv::SplitState& state = replay.txns().split;
+  if (state.fork.attempt == effect.revision) {
+    forks_[state.fork.plan.children] = {state.handover, replay.records()};
+  }
   if (replay.is_sealed() && sealed_.insert(group).second) record_seal(group, replay);
   if (replay.txns().split.intake.complete && complete_.insert(group).second) {
     check_inheritance(group, replay);
   }
+}
+
+std::optional<EnginePartition::Records> SplitChecker::forked_records(uint32_t child) const {
+  const auto& splits = cluster_->members_judge().state().splits;
+  const auto fork = forks_.find(splits.contains(child) ? child : child - 1);
+  if (cluster_->map().parent_of(child) == 0 || fork == forks_.end()) return std::nullopt;
+  EnginePartition::Records records = kv::own_records_of_fork(fork->second.handover);
+  for (const auto& [key, bytes] : fork->second.records) {
+    const kv::InheritedRecord record = kv::classify_record(view_of(key));
+    if (record.is_forked() && record.belongs_to(cluster_->map().slots(child))) {
+      records.emplace(key, bytes);
+    }
+  }
+  return records;
+}
+
+// The log does not have what a fork has built, so the replicas' engines are compared instead.
+void SplitChecker::check_fork(uint32_t machine, uint32_t group, const CommittedEntry& entry) {
+  if (entry.index != kv::kForkIndex + 1 || !cluster_->daemon(machine)) return;
+  DurableEngine* engine = cluster_->daemon(machine)->durable_engine();
+  const auto expected = forked_records(group);
+  if (!engine || !expected || kv::epoch_of(entry.term) != 0) return;
+  GREY_MARK("split: sim: a forked replica is compared with its parent");
+  if (engine->records(group) == *expected) return;
+  fail("a fork differs from its parent: " + group_text(group) + " on machine " +
+       std::to_string(machine));
 }
 
 void SplitChecker::check_write(uint32_t group, const KeyUpdate& update, bool is_sealed) {
@@ -100,6 +132,7 @@ void SplitChecker::check_inheritance(uint32_t group, const ShardReplay& replay) 
 
 void SplitChecker::forget(uint32_t group) {
   seals_.erase(group);
+  forks_.erase(group);
   sealed_.erase(group);
   complete_.erase(group);
   committed_.erase(group);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -21,6 +22,10 @@ class SplitChecker {
   // `replay` has just applied the entry.
   void applied(uint32_t group, const CommittedEntry& entry, const EntryEffect& effect,
                const ShardReplay& replay);
+  // What the child starts with; nothing if its parent has not forked for it.
+  std::optional<EnginePartition::Records> forked_records(uint32_t child) const;
+  // Call it before a replica applies an entry.
+  void check_fork(uint32_t machine, uint32_t group, const CommittedEntry& entry);
   // Call it after each entry of the control group.
   void check_commits();
   // The number now belongs to a new group.
@@ -28,6 +33,12 @@ class SplitChecker {
   void set_checking(bool checking) { checking_ = checking; }
 
  private:
+  // A parent at the entry that begins a fork.
+  struct Fork {
+    kv::Handover handover;
+    EnginePartition::Records records;
+  };
+
   void check_write(uint32_t group, const KeyUpdate& update, bool is_sealed);
   void record_seal(uint32_t group, const ShardReplay& replay);
   void check_inheritance(uint32_t group, const ShardReplay& replay);
@@ -37,6 +48,7 @@ class SplitChecker {
   // The parents' records of users' keys, by group and seal revision. A child may become complete
   // after its parent has given up the split.
   std::map<uint32_t, std::map<uint64_t, EnginePartition::Records>> seals_;
+  std::map<uint32_t, Fork> forks_;  // by first child
   std::set<uint32_t> sealed_;
   std::set<uint32_t> complete_;
   std::set<uint32_t> committed_;               // first children

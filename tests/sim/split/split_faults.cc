@@ -111,7 +111,9 @@ void SplitFaults::on_step(SplitMoment step, uint32_t children) {
     stall(children + static_cast<uint32_t>(random_.below(2)));
   if (!stopped_ && step <= SplitMoment::begin) repeated_.write_to(parent);
   if (!stopped_ && step == SplitMoment::commit) repeated_.repeat_writes_to(parent);
-  const uint64_t delay_ns = random_.chance(50) ? random_.below(3 * testkit::kMillisecondNs) : 0;
+  const uint64_t longest_delay_ms = step == SplitMoment::begin ? 100 : 3;  // a fork follows
+  const uint64_t delay_ns =
+      random_.chance(50) ? random_.below(longest_delay_ms * testkit::kMillisecondNs) : 0;
   if (awaiting_ && step == awaited_) {
     GREY_MARK("split: sim: a majority is lost just after a step");
     cluster_->world().after(delay_ns, nullptr, std::exchange(awaiting_, nullptr));

@@ -213,6 +213,7 @@ struct grey_metrics_exporter;
 struct grey_notice_visitor;
 struct grey_notices;
 struct grey_offline_host;
+struct grey_offline_input;
 struct grey_expulsion_observer;
 struct grey_peer_directory;
 struct grey_peer_routes;
@@ -2942,6 +2943,18 @@ struct grey_offline_host_functions {
 };
 struct grey_offline_host {
   const struct grey_offline_host_functions *functions;
+};
+
+#define GREY_OFFLINE_INPUT_ID "grey.host.offline_input/1"
+struct grey_offline_input_functions {
+  struct grey_object *(*query)(struct grey_offline_input *self, const char *interface_id);
+  void (*retain)(struct grey_offline_input *self);
+  void (*release)(struct grey_offline_input *self);
+  struct grey_status (*read_at)(struct grey_offline_input *self, uint64_t offset, uint8_t *into,
+      uint64_t size);
+};
+struct grey_offline_input {
+  const struct grey_offline_input_functions *functions;
 };
 
 struct grey_expulsion_observer_functions {

@@ -40,6 +40,8 @@ class Reader {
   // What is wrong and where, as the rest of a sentence about the file; "" when nothing is, or when
   // the handler has ended it.
   const std::string& error() const { return error_; }
+  // During a call of the handler: where the bytes that it was given begin in the file.
+  uint64_t position() const { return position_; }
 
  private:
   enum class Stage { preamble, head, body };
