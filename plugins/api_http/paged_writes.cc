@@ -1,5 +1,6 @@
 #include "paged_writes.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -22,7 +23,9 @@ class PagedWrites::Page final : private KvTransactionDone {
     writes_.push_back(
         {request.operation, request.ttl_ms, Buffer(request.key), Buffer(request.value), done});
     bytes_ += request.key.size + request.value.size;
-    return writes_.size() == kMaxTxnParts || bytes_ >= kWritePageBytes;
+    // A transaction may have twice the largest value.
+    return writes_.size() == kMaxTxnParts ||
+           bytes_ >= std::min(kWritePageBytes, context_->max_value_bytes);
   }
 
   static void submit(std::unique_ptr<Page> page) {
@@ -74,7 +77,8 @@ class PagedWrites::Page final : private KvTransactionDone {
 
   void done(const KvTxnResponse* outcome) noexcept override {
     const std::unique_ptr<Page> self(this);
-    const bool was_admitted = outcome->code == KvCode::ok || outcome->code == KvCode::no_space;
+    const bool was_admitted = outcome->code == KvCode::ok || outcome->code == KvCode::no_space ||
+                              outcome->code == KvCode::too_large;
     const bool has_run = outcome->code == KvCode::ok && outcome->held != 0 &&
                          outcome->result_count == writes_.size();
     if (!has_run && outcome->code != KvCode::unknown_outcome) {
@@ -102,13 +106,12 @@ class PagedWrites::Page final : private KvTransactionDone {
 PagedWrites::PagedWrites(const ApiContext* context, Loop* loop)
     : context_(context),
       loop_(loop),
-      batching_(context->caller ? query_interface<KvBatching>(context->caller)
-                                : Ref<KvBatching>()) {}
+      batching_(context->txns ? query_interface<KvBatching>(context->txns) : Ref<KvBatching>()) {}
 
 PagedWrites::~PagedWrites() = default;
 
 bool PagedWrites::forms_pages() const {
-  return context_->txns && batching_ && batching_->has_watch_flags() != 0;
+  return batching_ && batching_->has_watch_flags() != 0;
 }
 
 void PagedWrites::add(const KvRequest& request, KvDone* done) {

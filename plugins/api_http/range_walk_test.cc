@@ -96,6 +96,11 @@ class Bulk : public testing::Test, protected ExchangeOwner {
     EXPECT_EQ(response.status, 200) << response.text;
     return boost::json::parse(response.text).as_object();
   }
+  // Of a prefix delete that has not ended.
+  static bool has_progress(const Response& response, int deleted) {
+    const boost::json::object step = boost::json::parse(response.text).as_object();
+    return step.at("deleted") == deleted && step.at("more") == true && step.contains("next");
+  }
   static std::string cursor_of(const boost::json::object& page) {
     return "&cursor=" + std::string(page.at("next").as_string());
   }
@@ -235,9 +240,9 @@ TEST_F(Bulk, ADeleteStopsAtTheTimeoutOrAShutdown) {
   fill("p/", 25);
   kv_.page_keys = 10;
   slow_down_reads();
-  EXPECT_EQ(send(Method::erase, "prefix=p/&timeout=1ms").text, "{\"deleted\":10,\"more\":true}\n");
+  EXPECT_TRUE(has_progress(send(Method::erase, "prefix=p/&timeout=1ms"), 10));
   kv_.after_read = [this] { stopping_ = kv_.keys.size() <= 5; };
-  EXPECT_EQ(send(Method::erase, "prefix=p/").text, "{\"deleted\":10,\"more\":true}\n");
+  EXPECT_TRUE(has_progress(send(Method::erase, "prefix=p/"), 10));
   EXPECT_EQ(kv_.keys.size(), 5u);
 }
 
@@ -247,7 +252,7 @@ TEST_F(Bulk, AFailedDeleteReportsItsProgress) {
   kv_.failing_page = 2;
   Response response = send(Method::erase, "prefix=p/");
   EXPECT_EQ(response.status, 200);
-  EXPECT_EQ(response.text, "{\"deleted\":10,\"more\":true}\n");
+  EXPECT_TRUE(has_progress(response, 10)) << response.text;
   kv_.failing_page = kv_.pages + 1;
   EXPECT_EQ(send(Method::erase, "prefix=p/").status, 503) << "no progress";
   kv_.failing_deletes = {{"p/100021", KvCode::busy},
@@ -255,7 +260,7 @@ TEST_F(Bulk, AFailedDeleteReportsItsProgress) {
                          {"p/100023", KvCode::read_only}};
   response = send(Method::erase, "prefix=p/");
   EXPECT_EQ(response.status, 504);
-  EXPECT_TRUE(response.text.ends_with("\"deleted\":12,\"more\":true}\n")) << response.text;
+  EXPECT_TRUE(has_progress(response, 12)) << response.text;
   has_memory_ = false;
   EXPECT_EQ(send(Method::erase, "prefix=p/").status, 429);
 }

@@ -13,6 +13,7 @@
 #include "cluster/backup_registry.h"
 #include "cluster/cluster_operations.h"
 #include "cluster/cluster_verbs.h"
+#include "cluster/genesis_store.h"
 #include "cluster/introductions.h"
 #include "cluster/member_search.h"
 #include "cluster/scheduler.h"
@@ -78,6 +79,21 @@ Status check_limits(RouterShared* shared, ErrorText* error) {
   return refuse("limits.value", value, most.longest_value - kValueHeaderBytes);
 }
 
+// An operator may have replaced a lost bootstrap record with another node's.
+Status check_restored(Host* host, RestoredStorage* storage, ErrorText* error) {
+  const uint32_t number = own_identity(host).number;
+  GenesisRecord record;
+  if (number == 0 || !load_genesis_record(host->files(), &record).ok() ||
+      !storage->lacks_first_revision(record, number)) {
+    return ok_status();
+  }
+  set_error(error, std::string("the file ") + kGenesisPath +
+                       " is from a node that joined later, and lacks the revision of this node's "
+                       "restored keys; copy it from a node that was restored too, or move the data "
+                       "directory away so that this node is rebuilt from the others");
+  return make_status(StatusCode::failed_precondition);
+}
+
 }  // namespace
 
 KvPlugin::KvPlugin(Host* host)
@@ -124,6 +140,9 @@ Status KvPlugin::start(ErrorText* error) noexcept {
       config->integer("max_leases", static_cast<int64_t>(shared_.max_leases)));
   yaml_ = read_settings(config);
   restored_storage_ = make_ref<RestoredStorage>(shared_.storage);
+  if (const Status status = check_restored(host(), restored_storage_.get(), error); !status.ok()) {
+    return status;
+  }
   shared_.storage = restored_storage_.get();
   make_hot_storage();
   make_instruments();

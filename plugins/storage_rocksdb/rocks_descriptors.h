@@ -10,7 +10,7 @@
 namespace grey::rocks {
 
 // The tables that may be open at once: `wanted`, but no more than an eighth of the files that the
-// process may have open, since those of a view are open twice.
+// process may have open, since each can take three descriptors.
 int most_open_tables(int64_t wanted);
 
 // `target`, but for files that cannot be opened for want of a descriptor: to RocksDB that looks

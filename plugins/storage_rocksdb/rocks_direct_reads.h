@@ -31,7 +31,7 @@ class DirectReads {
   DirectReads& operator=(const DirectReads&) = delete;
 
   // Sets the `bytes` of up to kMaxBlocks blocks, or starts reading them into the page cache.
-  // Blocks.
+  // Waits for the disk.
   void fetch(std::span<MissedBlock* const> blocks);
 
  private:

@@ -12,7 +12,7 @@ namespace {
 constexpr uint64_t kLeastGarbageBytes = 128 << 10;
 // A rewrite therefore writes at most four times what it frees.
 constexpr uint64_t kWastefulDivisor = 5;
-constexpr uint64_t kLookupBytes = 8 << 10;  // one block
+constexpr uint64_t kLookupBytes = 8 << 10;  // the pages of one block
 
 // A value that replaces another counts against it: that much was written, and RocksDB's own
 // compactions keep pace with writes.

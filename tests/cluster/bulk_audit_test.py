@@ -7,6 +7,7 @@ from access_fixture import PATIENCE_S, AccessTest, Redis, TokenClient
 from harness import main, wait_until
 
 STEP_KEYS = 1000
+PAGED_STEP_KEYS = 4000
 ALLOWANCE = 100
 
 
@@ -62,9 +63,9 @@ class Events(BulkAuditTest):
 
     def test_a_timeout_records_the_progress(self):
         secret = self.writer("hasty")
-        self.fill("hasty/", STEP_KEYS + 1)
+        self.fill("hasty/", PAGED_STEP_KEYS + 1)
         self.assertTrue(self.node.call(secret, "DELETE", "/v1/kv?prefix=hasty/&timeout=1ms").json()["more"])
-        self.assert_reports_progress("token:hasty", STEP_KEYS + 1 - self.count("hasty/"))
+        self.assert_reports_progress("token:hasty", PAGED_STEP_KEYS + 1 - self.count("hasty/"))
 
     def assert_reports_progress(self, identity, deleted):
         """On a slow machine, the last deletes may time out."""

@@ -106,7 +106,7 @@ class Growth(ClusterTest):
         restored = self.new_cluster(FIRST_SHARDS)
         on_each(restored.nodes, lambda node: restored.greyctl(
             "snapshot", "restore", "--input", backup, "--config", node.config_file, node=node))
-        restored.start().wait_healthy(STEP_LIMIT_S)  # the first start rewrites every key
+        restored.start().wait_healthy(STEP_LIMIT_S)
         self.assertEqual(restored.fingerprint(), self.fingerprint)
         self.assertEqual(restored.other_values(), values)
         self.log("the restored cluster has the same contents")

@@ -75,7 +75,8 @@ class Restoration final : private backup::ReaderHandler, private MergedItems {
       return "the snapshot's revisions are too high to continue from";
     }
     file_.revisions = revisions_;
-    Status status = merger_ ? merger_->merge(is_here_, this) : ok_status();
+    Status status =
+        merger_ ? merger_->merge(is_here_, importer_->max_imports(), this) : ok_status();
     if (!status.ok()) {
       return problem_.empty() ? "the snapshot cannot be read: " + describe(status) : problem_;
     }

@@ -45,6 +45,23 @@ void add_replica_states(const Topology& topology, const NodeReport& node, Observ
   }
 }
 
+// A fork can take minutes. A group without a leader would hold up removals and rebuilds meanwhile.
+void presume_forked_children(const ControlState& state, Observations* out) {
+  for (const auto& [children, split] : state.splits) {
+    const ObservedGroup& parent = out->groups[split.parent];
+    if (split.phase != SplitPhase::copying || !split.forks() || !parent.known) continue;
+    for (const uint32_t child : {children, children + 1}) {
+      ObservedGroup& seen = out->groups[child];
+      if (seen.known || state.groups[child].generation != 1) continue;
+      seen.known = seen.is_presumed = true;
+      for (const ReplicaPlacement& place : state.groups[child].replicas) {
+        const ObservedReplica* source = parent.on(place.node_number);
+        seen.replicas.push_back({place, source && source->live, source && source->up_to_date});
+      }
+    }
+  }
+}
+
 }  // namespace
 
 const GroupReport* report_of(const ClusterView& view, uint32_t node, uint32_t group) {
@@ -93,6 +110,7 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
       }
     }
   }
+  presume_forked_children(*view.topology->control, &out);
   for (const auto& [number, report] : view.reports) {
     add_replica_states(*view.topology, report, &out);
     out.heard.insert(number);

@@ -190,15 +190,12 @@ Async<> Scheduler::found(const ClusterView& view) {
   co_await control_->writer()->change(as_founded, scope_.now_ns() + kChangeNs);
 }
 
-// A young node may not have flushed yet.
-Async<bool> Scheduler::has_durable_engine() {
-  Storage* storage = shared_->storage;
-  if (storage->durable_index(kControlGroup) == 0) {
-    Awaited<Status> flushed;
-    storage->submit_flush(scope_.loop(), completion(flushed.callback()));
-    co_await flushed;
-  }
-  co_return storage->durable_index(kControlGroup) != 0;
+// Only a flush shows whether the engine is durable.
+Async<> Scheduler::flush_young_engine() {
+  if (shared_->storage->durable_index(kControlGroup) != 0) co_return;
+  Awaited<Status> flushed;
+  shared_->storage->submit_flush(scope_.loop(), completion(flushed.callback()));
+  co_await flushed;
 }
 
 Async<bool> Scheduler::plan(const ClusterView& view) {
@@ -206,7 +203,8 @@ Async<bool> Scheduler::plan(const ClusterView& view) {
   Look look;
   look.state = view.topology->control;
   look.seen = observe(view, scope_.now_ns());
-  if (has_running_splits(*look.state)) look.seen.has_durable_engine = co_await has_durable_engine();
+  if (has_running_splits(*look.state)) co_await flush_young_engine();
+  look.seen.has_durable_engine = shared_->storage->durable_index(kControlGroup) != 0;
   look.now_ms = shared_->host->clock()->wall_ms();
   look.gossip_keys = gossip_key_rules();
   look.memory = memory_;

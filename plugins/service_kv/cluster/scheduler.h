@@ -53,7 +53,7 @@ class Scheduler final : public JobComponent {
   void look_in(uint64_t delay_ns);
   // These two return whether anything is moving, so that the next look comes soon.
   Async<bool> look();
-  Async<bool> has_durable_engine();
+  Async<> flush_young_engine();
   Async<bool> plan(const ClusterView& view);
   Async<> found(const ClusterView& view);
 

@@ -40,7 +40,10 @@ struct ObservedGroup {
   SplitReport split = {};    // of its leader
   std::string problem = {};  // of some replica, with its node's id; set even without a leader
   bool is_forking = false;   // some replica is being copied for a split; likewise
+  // It is a child that waits for its forks, and is described as a copy of its parent.
+  bool is_presumed = false;
 
+  bool has_leader() const { return known && !is_presumed; }
   const ObservedReplica* on(uint32_t node) const {  // null: none
     for (const ObservedReplica& replica : replicas) {
       if (replica.placement.node_number == node) return &replica;
@@ -74,7 +77,7 @@ struct Observations {
   std::map<uint32_t, std::string> moved;
   // Of the control group's term. The control state has a lower one while a recovery is applied.
   uint64_t epoch = 0;
-  bool has_durable_engine = false;  // on this node. Known only while a split job runs
+  bool has_durable_engine = false;  // on this node; false until its first flush
 };
 
 }  // namespace grey::kv

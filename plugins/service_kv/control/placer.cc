@@ -263,7 +263,7 @@ class Placer {
       const Member* member = state_.member(replica.node_number);
       return !member || !member->belongs();
     };
-    if (!seen.known || seen.joint || std::ranges::none_of(target.replicas, is_lost)) return;
+    if (!seen.has_leader() || seen.joint || std::ranges::none_of(target.replicas, is_lost)) return;
     std::vector<Seat> seats;
     for (const ObservedReplica& replica : seen.replicas) {
       if (replica.placement.role != ReplicaRole::voter || is_lost(replica.placement)) continue;

@@ -165,6 +165,11 @@ Async<uint64_t> Resident::examine(ShardReplica* replica) {
   if (is_unopened_fork(shared_, *router_->current_topology(), group)) {
     const bool is_settled = co_await settle_fork(group);
     if (!is_settled) co_return kBusyLookNs;
+    if (router_->map().is_gone(group)) {  // the log then remembers that nothing is left
+      replica->was_examined = true;
+      const uint64_t id = router_->current_topology()->control->groups[group].next_replica_id;
+      co_return co_await drop_as_empty(replica, id);
+    }
   }
   const std::shared_ptr<const Topology> topology = router_->current_topology();
   ReplicaAtStart found;
@@ -196,7 +201,7 @@ Async<bool> Resident::settle_fork(uint32_t group) {
   const bool has_run = co_await on_worker(scope_->loop(), shared_->host->workers(), open_data);
   if (!has_run || scope_->stopping()) co_return false;
   const uint64_t index = forked.replica.applied.index;
-  if (!forked.status.ok() || index > kForkIndex) co_return true;
+  if (!forked.status.ok() || index > kForkIndex || router_->map().is_gone(group)) co_return true;
   if (index == kForkIndex) {
     if (router_->current_topology()->control->groups[group].generation == 1) co_return true;
     const Status probed = co_await erase_log(group, 1);  // see keep_leftovers()

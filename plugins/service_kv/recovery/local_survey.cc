@@ -1,5 +1,6 @@
 #include "recovery/local_survey.h"
 
+#include <algorithm>
 #include <map>
 
 #include "cluster/documents.h"
@@ -70,6 +71,13 @@ void inspect_open_replica(Router* router, const ShardReplica& local, SurveyedRep
   if (KvMachine* machine = local.machine()) inspect_split_state(*machine, machine->applied(), out);
 }
 
+bool has_unlinked_member(Router* router) {
+  const Topology* topology = router->current_topology().get();
+  return topology && std::ranges::any_of(topology->members, [&](const Member* member) {
+           return member->number != topology->own_number && !router->linked_to(member->number);
+         });
+}
+
 }  // namespace
 
 std::vector<SurveyedReplica> survey_loop(Router* router, RouterShared* shared,
@@ -77,6 +85,7 @@ std::vector<SurveyedReplica> survey_loop(Router* router, RouterShared* shared,
   std::map<uint32_t, const ForceOrder*> by_group;
   for (const ForceOrder& order : orders) by_group[order.group] = &order;
   std::vector<SurveyedReplica> replicas;
+  bool may_need_recovery = has_unlinked_member(router);
   for (ShardReplica* local : router->replicas()) {
     SurveyedReplica replica;
     replica.group = local->group_number();
@@ -91,15 +100,16 @@ std::vector<SurveyedReplica> survey_loop(Router* router, RouterShared* shared,
       if (!status.ok()) replica.problem = describe(status);
     }
     if (local->group()) inspect_open_replica(router, *local, &replica);
-    // A recovery cannot start while children wait for their fork.
     if (local->group() && replica.leader == 0 && router->map().is_live(replica.group)) {
-      shared->forks.interrupt_all();
+      may_need_recovery = true;
     }
     // It may be about to found a new child.
     if (!local->was_examined) replica.settling = true;
     if (replica.id != 0 || !replica.problem.empty() || replica.settling)
       replicas.push_back(std::move(replica));
   }
+  // A recovery cannot be planned while children wait for their fork.
+  if (may_need_recovery) shared->forks.interrupt_all();
   return replicas;
 }
 

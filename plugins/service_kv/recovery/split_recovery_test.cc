@@ -27,7 +27,7 @@ struct SplitRecoveryTest : ::testing::Test {
     }
     state.groups.assign(2, {1, 6, voters, {}});
     unsplit = state;
-    plan_split(&state, 1, 7, 0, 0);
+    plan_split(&state, 1, 7, 0, 0, false);
     survey.started_ms = 100'000;
     survey.nodes[1].level = survey.nodes[2].level = kSplitLevel;
     for (const uint32_t group : {0, 1, 2, 3}) add_replica(group);

@@ -63,6 +63,19 @@ struct ApplyBatch::PageFetch final : ScanDone {
   ScanSpan span;
 };
 
+// Likewise.
+struct ApplyBatch::NeighbourFetch final : ScanDone {
+  NeighbourFetch(ApplyBatch* owner, ScanSpan what)
+      : batch(owner), generation(owner->generation_), span(std::move(what)) {}
+  void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
+    const std::unique_ptr<NeighbourFetch> self(this);
+    batch->neighbours_fetched(generation, status, {items, count}, more);
+  }
+  ApplyBatch* batch;
+  const uint64_t generation;
+  const ScanSpan span;
+};
+
 ApplyBatch::ApplyBatch(EngineCalls* engine, BatchOwner* owner)
     : engine_(engine), owner_(owner), retry_(Ref<Timer>::adopt(engine->loop()->make_timer(this))) {}
 
@@ -82,6 +95,7 @@ void ApplyBatch::begin(uint64_t expected_bytes) {
 }
 
 void ApplyBatch::end_entry() {
+  neighbours_ = Neighbours::none;
   fetched_.clear();
   fetched_bytes_ = 0;
 }
@@ -125,7 +139,7 @@ Status ApplyBatch::lookup(std::string key, uint64_t least, uint64_t most, Lookup
 Status ApplyBatch::read_engine(Lookup* out) {
   HeadSink sink(out->most, out);
   const Status status =
-      unyielded_bytes_ < kLoopReadBytes
+      unyielded_bytes_ < kLoopReadBytes && neighbours_ != Neighbours::expected
           ? engine_->storage()->try_get(engine_->partition(), view_of(out->key), &sink)
           : make_status(StatusCode::would_block);
   if (status.code == StatusCode::not_found) return ok_status();
@@ -157,6 +171,7 @@ Status ApplyBatch::scan(const ScanSpan& span, ScannedRecords* out) {
 void ApplyBatch::fetch() {
   unyielded_bytes_ = 0;
   wait_ = Wait::reads;
+  if (neighbours_ == Neighbours::expected && !wanted_.empty()) return scan_neighbours();
   if (wanted_page_) {
     auto* page = new PageFetch(this, *std::exchange(wanted_page_, std::nullopt));
     const ScanRequest request = scan_request_of(engine_->partition(), page->span);
@@ -245,6 +260,39 @@ void ApplyBatch::page_fetched(PageFetch* fetch, Status status, std::span<const S
     return owner_->batch_ended(status);
   }
   fetched_page_ = scanned_records_of(fetch->span, items, more);
+  continue_reads();
+}
+
+void ApplyBatch::scan_neighbours() {
+  neighbours_ = Neighbours::scanned;
+  std::ranges::sort(wanted_, {}, &Lookup::key);
+  const auto limit = static_cast<uint32_t>(2 * wanted_.size());
+  auto* scan = new NeighbourFetch(
+      this, {wanted_.front().key, wanted_.back().key + '\0', limit, kPrefetchedHeadBytes});
+  const ScanRequest request = scan_request_of(engine_->partition(), scan->span);
+  ++fetching_;
+  engine_->begin();
+  unscanned_ = std::exchange(wanted_, {});
+  engine_->storage()->submit_scan(engine_->loop(), &request, scan);
+}
+
+// Gets read whatever the scan has not reached or has cut off, and report its errors.
+void ApplyBatch::neighbours_fetched(uint64_t generation, Status status,
+                                    std::span<const ScanItem> items, bool more) {
+  --fetching_;
+  if (!engine_->end() || wait_ != Wait::reads) return;
+  if (generation != generation_) return continue_reads();
+  auto item = items.begin();
+  for (Lookup& lookup : std::exchange(unscanned_, {})) {
+    while (status.ok() && item != items.end() && text_of(item->key) < lookup.key) ++item;
+    const bool is_covered = status.ok() && (item != items.end() || !more);
+    const bool exists = is_covered && item != items.end() && text_of(item->key) == lookup.key;
+    if (is_covered && (!exists || item->value.size < kPrefetchedHeadBytes)) {
+      keep_fetched(std::move(lookup), exists, exists ? item->value : ByteView{nullptr, 0});
+    } else {
+      wanted_.push_back(std::move(lookup));
+    }
+  }
   continue_reads();
 }
 

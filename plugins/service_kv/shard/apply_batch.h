@@ -77,6 +77,10 @@ class ApplyBatch final : private Task, private Completion {
   Status lookup(std::string key, uint64_t most, Lookup* out) {
     return lookup(std::move(key), most, most, out);
   }
+  // The current entry's lookups are probably for adjacent records, so they first share one scan.
+  void expect_neighbours() {
+    if (neighbours_ == Neighbours::none) neighbours_ = Neighbours::expected;
+  }
   // The first page of a span, with the same view as lookup(). After would_block, call fetch(), and
   // then this again with the same span.
   Status scan(const ScanSpan& span, ScannedRecords* out);
@@ -124,10 +128,15 @@ class ApplyBatch final : private Task, private Completion {
  private:
   enum class Wait { nothing, reads, write, write_retry };
   struct Fetch;
+  enum class Neighbours { none, expected, scanned };
   struct PageFetch;
+  struct NeighbourFetch;
 
   void fetched(Fetch* fetch, Status status, ByteView value);
   void page_fetched(PageFetch* fetch, Status status, std::span<const ScanItem> items, bool more);
+  void scan_neighbours();
+  void neighbours_fetched(uint64_t generation, Status status, std::span<const ScanItem> items,
+                          bool more);
   void continue_reads();
   void keep_fetched(Lookup lookup, bool exists, ByteView value);
   void submit(Fetch* fetch);
@@ -156,6 +165,8 @@ class ApplyBatch final : private Task, private Completion {
   uint32_t overlaid_ = 0;  // the ops below it are in overlay_
 
   std::vector<Lookup> wanted_;
+  Neighbours neighbours_ = Neighbours::none;
+  std::vector<Lookup> unscanned_;  // sorted; they wait for the scan of the neighbours
   std::optional<ScanSpan> wanted_page_;
   std::optional<ScannedRecords> fetched_page_;
   uint32_t fetching_ = 0;

@@ -146,6 +146,7 @@ std::vector<ByteView> keys_read_by(ByteView payload, const UserKeys& keys) {
       if (each.key.size != 0 && each.end.size == 0) read.push_back(each.key);
     }
   } else if (TxnPart part; payload.size <= kMaxTxnBytes && decode_program(payload, &part)) {
+    if (part.program.erases_neighbours()) return read;  // one scan reads them
     for (const TxnCompare& compare : part.program.compares) read.push_back(compare.key);
     for (const TxnOperation& each : part.program.then) {
       if (each.verb != TxnVerb::put || needs_time_level(each)) read.push_back(each.key);

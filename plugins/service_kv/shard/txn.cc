@@ -140,6 +140,14 @@ uint32_t flags_of(TxnVerb verb) {
   }
 }
 
+bool Txn::erases_neighbours() const {
+  constexpr size_t kFewestErases = 12;  // their gets cost as much as a scan
+  const auto erases = [](const TxnOperation& each) { return each.verb == TxnVerb::erase; };
+  const auto key_of = [](const TxnOperation& each) { return text_of(each.key); };
+  return then.size() >= kFewestErases && compares.empty() && otherwise.empty() &&
+         std::ranges::all_of(then, erases) && std::ranges::is_sorted(then, {}, key_of);
+}
+
 bool Txn::puts() const {
   const auto put = [](const TxnOperation& operation) {
     return operation.verb != TxnVerb::get && operation.verb != TxnVerb::erase;

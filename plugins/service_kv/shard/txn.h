@@ -64,6 +64,8 @@ struct Txn {
   // Whether any of its operations may write a value: what a full disk has no room for.
   bool puts() const;
   bool only_reads() const;
+  // Whether it only erases many keys in ascending order, as a page of a prefix delete does.
+  bool erases_neighbours() const;
   // All that feature level 2 has brought comes with a stamp: so its leader waits for that level,
   // and judges by the time of now what has expired.
   bool is_stamped() const;

@@ -197,6 +197,7 @@ Status apply_txn(const ApplyContext& context) {
   if (!status.ok()) return status;
   if (txn.is_stamped()) context.advance_clock(txn.stamp);
   if (refuse_if_locked(context, txn)) return status;
+  if (txn.erases_neighbours()) context.batch->expect_neighbours();
   EntryEvaluation evaluation(context, &txn, kMaxResultBytes);
   status = evaluation.read();
   if (!status.ok()) return status;

@@ -79,7 +79,7 @@ void start_automatic_splits(ControlState* state, const Observations& seen,
     if (left_alone.contains(group) || !planner.can_start(group)) continue;
     if (running_split_job(*state, group)) continue;
     const uint64_t job = begin_split_job(state, group, true, now_ms).id;
-    plan_split(state, group, job, planner.observed(group).bytes, now_ms);
+    plan_split(state, group, job, planner.observed(group).bytes, now_ms, planner.may_fork(0));
     planner.occupy_nodes(group);
   }
 }

@@ -178,6 +178,7 @@ Async<> ChildLoader::send(Round* round, uint32_t child, Buffer load) {
   const ShardReply answer = co_await router_->calls()->ask_shard(std::move(call));
   WireReader reader(answer->value.view());
   intakes_.at(child) = read_intake(&reader);
+  if (answer->code == KvCode::ok || answer->code == KvCode::no_space) responded_.at(child) = true;
   // A child that has been split and deleted needs nothing.
   const ShardMap& map = router_->map();
   if (answer->code == kMoved && map.children_of(children_ + child) != 0) {

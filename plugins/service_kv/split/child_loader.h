@@ -44,6 +44,8 @@ class ChildLoader {
 
   uint64_t attempt() const { return attempt_; }
   bool knows_children() const { return intakes_[0] && intakes_[1]; }
+  // Both children have had a leader, even if it has refused the loads.
+  bool has_had_response() const { return responded_[0] && responded_[1]; }
   bool is_complete() const;
   // A child was completed by another attempt, or has started a later one.
   bool has_foreign_child() const;
@@ -72,6 +74,7 @@ class ChildLoader {
   const uint64_t attempt_;
   const ParentState state_;
   std::array<std::optional<Intake>, 2> intakes_;  // nothing: the child must be asked
+  std::array<bool, 2> responded_{};
   bool is_current_ = false;
   LoadWindow window_;
   Advance sent_;

@@ -199,10 +199,7 @@ Async<SplitDriver::Pause> SplitDriver::drive_plan(SplitPlanId plan, const Split&
     return abandon(plan, "the changes during the copy exceeded their limit or the free disk space",
                    false);
   }
-  if (split.forks() && !loader) {
-    replica_->split_progress.step = SplitStep::copying;
-    if (replica_->fork_progress.is_running) return await_fork();
-  }
+  if (split.forks() && !progress_.has_reached_children) return await_forks(plan);
   if (loader && loader->is_current()) return drain_and_seal(plan, parent.attempt);
   return load(plan, parent.attempt);
 }
@@ -291,13 +288,21 @@ Async<SplitDriver::Pause> SplitDriver::begin_copy(SplitPlanId plan, const SlotCe
   return propose({.verb = SplitVerb::begin, .plan = plan, .bytes = census.bytes(), .forks = forks});
 }
 
-Async<SplitDriver::Pause> SplitDriver::await_fork() {
-  const ForkProgress& fork = replica_->fork_progress;
-  replica_->split_progress.copied_bytes = fork.copied_bytes;
-  replica_->split_progress.total_bytes = std::max(handover().bytes, fork.copied_bytes);
-  if (fork.lacks_space)
+// The children have no leader until a majority of the nodes has forked, which is no obstacle.
+Async<SplitDriver::Pause> SplitDriver::await_forks(SplitPlanId plan) {
+  SplitReport& report = replica_->split_progress;
+  report.step = SplitStep::copying;
+  const ForkProgress fork = replica_->fork_progress;
+  if (fork.is_running || replica_->fork_source.handover.plan == plan) {
+    report.copied_bytes = fork.copied_bytes;
+    report.total_bytes = std::max(handover().bytes, fork.copied_bytes);
+    if (!fork.lacks_space) co_return Pause{kForkWaitNs};
     co_return retry("its leader has no disk space; free some, or cancel the split");
-  co_return Pause{kForkWaitNs};
+  }
+  Pause pause = co_await load(plan, handover().attempt);
+  progress_.has_reached_children = progress_.loader && progress_.loader->has_had_response();
+  if (progress_.loader && !progress_.has_reached_children) pause.waits_for.clear();
+  co_return pause;
 }
 
 // A long wait is divided, because it would hold up a cancellation.

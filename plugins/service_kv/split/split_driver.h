@@ -44,7 +44,7 @@ class SplitDriver final {
   Async<Pause> abort_unplanned();
   Async<Pause> measure(SplitPlanId plan);
   Async<Pause> begin_copy(SplitPlanId plan, const SlotCensus& census);
-  Async<Pause> await_fork();
+  Async<Pause> await_forks(SplitPlanId plan);
   Async<Pause> load(SplitPlanId plan, uint64_t attempt);
   Async<Pause> drain_and_seal(SplitPlanId plan, uint64_t attempt);
   Async<Pause> commit(SplitPlanId plan);
@@ -86,6 +86,7 @@ class SplitDriver final {
     std::string census_cursor = first_split_cursor();
     uint32_t attempts = 0;
     std::unique_ptr<ChildLoader> loader = {};
+    bool has_reached_children = false;
     uint64_t next_drain_ns = 0;
     std::optional<uint64_t> sealed_ns = {};  // since when it is sealed without an advance
     uint64_t overdue_ms = 0;                 // see abandon_sealed()

@@ -14,7 +14,7 @@ namespace grey::kv {
 // Adds two children on the nodes of `parent`, and returns the first. The parent is live, has at
 // least two slots and no split in progress, and there are two group numbers left.
 uint32_t plan_split(ControlState* state, uint32_t parent, uint64_t job, uint64_t bytes,
-                    uint64_t now_ms, bool forks = false);
+                    uint64_t now_ms, bool forks);
 
 // The following return whether they have changed anything.
 

@@ -14,8 +14,6 @@ constexpr std::string_view kAllShardsSubject = "all shards";
 constexpr std::string_view kShardSubject = "shard ";
 constexpr std::string_view kAutomaticSuffix = " (automatic)";
 constexpr uint64_t kReplanPauseMs = 500;  // doubles with each attempt
-// Later plans copy through the logs, which survives restarts and needs no long-lived view.
-constexpr uint32_t kForkingPlans = 2;
 constexpr size_t kNamedFailures = 5;
 
 bool is_running_split(const Job& job) {
@@ -83,7 +81,7 @@ std::string placement_change(const SplitPlanner& planner, uint32_t children, con
   return moves ? "its replicas had to move" : "";
 }
 
-// The children of such a split are not open yet.
+// Whether some node has yet to open the children, as far as the reports show.
 bool awaits_forks(const Split& split, const ObservedGroup& parent) {
   return split.forks() && (parent.is_forking || parent.split.step < SplitStep::copying);
 }
@@ -116,7 +114,8 @@ void finish_or_cancel(ControlState* state, const Observations& seen, LeaderlessS
     // An outage that affects the parent too says nothing about the children.
     const ObservedGroup& parent = planner.observed(split.parent);
     if (!parent.known || awaits_forks(split, parent)) continue;
-    if (planner.observed(children).known && planner.observed(children + 1).known) continue;
+    if (planner.observed(children).has_leader() && planner.observed(children + 1).has_leader())
+      continue;
     const uint64_t since_ns = leaderless->emplace(children, seen.at_ns).first->second;
     still[children] = since_ns;
     if (seen.at_ns >= since_ns + kLeaderlessChildNs) {
@@ -176,10 +175,8 @@ void advance_split_job(ControlState* state, const Observations& seen, Job* job, 
     if (task.stage != SplitStage::waiting || !planner.can_start(task.parent)) continue;
     const uint64_t pause_ms = task.attempts == 0 ? 0 : kReplanPauseMs << task.attempts;
     if (ms_between(now_ms, task.abandoned_ms) < pause_ms) continue;
-    // A volatile engine is rebuilt from its logs, which must therefore have all keys.
-    const bool forks = state->cluster.level >= kForkLevel && seen.has_durable_engine &&
-                       task.attempts < kForkingPlans;
-    plan_split(state, task.parent, job->id, planner.observed(task.parent).bytes, now_ms, forks);
+    plan_split(state, task.parent, job->id, planner.observed(task.parent).bytes, now_ms,
+               planner.may_fork(task.attempts));
     planner.occupy_nodes(task.parent);
   }
   if (is_over) end_split_job(planner, tasks, job, now_ms);

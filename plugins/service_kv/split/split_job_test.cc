@@ -104,7 +104,7 @@ TEST_F(SplitJobTest, NeedsAQuorumAndDiskSpace) {
 TEST_F(SplitJobTest, ASingleSlotCannotBeSplit) {
   uint32_t group = 1;
   while (cluster.state.shard_map().slots(group).size() > 1) {
-    group = plan_split(&cluster.state, group, 0, 0, now_ms);
+    group = plan_split(&cluster.state, group, 0, 0, now_ms, false);
     commit_split(&cluster.state, {group, 0}, 1, now_ms);
   }
   EXPECT_THAT(refusal(group), HasSubstr("single hash slot"));

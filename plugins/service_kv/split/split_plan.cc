@@ -118,6 +118,14 @@ bool SplitPlanner::can_start(uint32_t group) const {
          why_never(group).empty() && why_refused(group).empty();
 }
 
+// A copy through the logs survives restarts, and needs no long-lived view. A volatile engine needs
+// one too, because it is rebuilt from its logs.
+bool SplitPlanner::may_fork(uint32_t abandoned_plans) const {
+  constexpr uint32_t kForkingPlans = 2;
+  return state_.cluster.level >= kForkLevel && seen_.has_durable_engine &&
+         abandoned_plans < kForkingPlans;
+}
+
 std::vector<uint32_t> SplitPlanner::awaited_nodes(uint32_t children) const {
   std::vector<uint32_t> nodes;
   for (const uint32_t child : {children, children + 1}) {

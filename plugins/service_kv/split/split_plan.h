@@ -43,6 +43,8 @@ class SplitPlanner {
   std::string why_refused(uint32_t group) const;  // it needs an operator
   std::string why_later(uint32_t group) const;    // it must wait for its turn
   bool can_start(uint32_t group) const;
+  // Whether a shard's next plan forks, after so many of its job were abandoned.
+  bool may_fork(uint32_t abandoned_plans) const;
 
   // The voters of a committed split's children that still lack the parent's data. A child without a
   // leader adds a 0.

@@ -131,6 +131,9 @@ Status LogReplay::finish() {
     if (seen_.contains(group) || topology_.map.is_gone(group)) continue;
     PartitionState state{};
     if (const Status status = open(group, &state); !status.ok()) return status;
+    // A child has no log until its fork has ended.
+    const bool is_loading = topology_.map.phase(group) == GroupPhase::loading;
+    if (is_loading && topology_.own_fork(group) && state.applied_index <= kForkIndex) continue;
     note_lost(group, &newest_);
     newest_.at_ms = 0;
     if (storage_ && state.applied_index == 0) note_lost(group, &older_);

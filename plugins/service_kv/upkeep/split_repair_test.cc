@@ -14,7 +14,7 @@ struct SplitRepairTest : ::testing::Test {
   SplitRepairTest() {
     state.cluster.shards = 1;
     state.groups.assign(2, {1, 2, {{1, 1, ReplicaRole::voter}}, {}});
-    plan_split(&state, 1, 1, 0, 0);
+    plan_split(&state, 1, 1, 0, 0, false);
     shards[1].applied = {kSeal - 1, 1};
     shards[2].applied = shards[3].applied = {5, 1};
   }

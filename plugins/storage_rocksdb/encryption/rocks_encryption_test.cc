@@ -346,7 +346,8 @@ TEST_F(EncryptedEngine, AGetFromMemoryDoesNotWaitForTheDisk) {
   if (!ResidentPages(largest_table()).covers(0, 1) || !evict_tables(directory_)) GTEST_SKIP();
   EXPECT_EQ(get(1, "MARKER1500", true), StatusCode::would_block);
   EXPECT_TRUE(eventually([&] {
-    if (const auto missed = take_missed_block()) missed->prefetch();
+    const MissedBlock missed = take_missed_block().value_or(MissedBlock{});
+    if (const auto file = missed.file.lock()) file->prefetch(missed.offset, missed.size);
     return get(1, "MARKER1500", true) == StatusCode::ok;
   }));
 }

@@ -58,7 +58,8 @@ void PartMerger::note_part(uint64_t offset, ByteView packed, const backup::Part&
   }
 }
 
-std::vector<PartMerger::Pass> PartMerger::plan(const std::vector<bool>& wanted) const {
+std::vector<PartMerger::Pass> PartMerger::plan(const std::vector<bool>& wanted,
+                                               uint32_t at_once) const {
   const auto shards = static_cast<uint32_t>(wanted.size());
   std::vector<std::vector<const Source*>> needed(shards);
   for (const auto& [number, source] : sources_) {
@@ -74,7 +75,7 @@ std::vector<PartMerger::Pass> PartMerger::plan(const std::vector<bool>& wanted) 
     const auto is_in_last_pass = [&passes](const Source* source) {
       return std::ranges::count(passes.back().sources, source) != 0;
     };
-    if (passes.empty() || shard >= passes.back().first_shard + kMaxShardsPerPass ||
+    if (passes.empty() || shard >= passes.back().first_shard + at_once ||
         !std::ranges::all_of(needed[shard], is_in_last_pass)) {
       passes.push_back({shard, shard, needed[shard]});
     }
@@ -111,8 +112,8 @@ Status PartMerger::merge_sources(std::span<const Source* const> sources,
   return ok_status();
 }
 
-Status PartMerger::merge(const std::vector<bool>& wanted, MergedItems* out) {
-  const std::vector<Pass> passes = plan(wanted);
+Status PartMerger::merge(const std::vector<bool>& wanted, uint32_t at_once, MergedItems* out) {
+  const std::vector<Pass> passes = plan(wanted, at_once);
   uint64_t all_parts = 0;
   for (const Pass& pass : passes) {
     for (const Source* source : pass.sources) all_parts += source->parts.size();

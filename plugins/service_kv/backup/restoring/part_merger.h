@@ -33,14 +33,13 @@ class MergedItems {
 class PartMerger {
  public:
   static constexpr size_t kMaxSources = 256;
-  static constexpr uint32_t kMaxShardsPerPass = 64;
 
   explicit PartMerger(OfflineInput* input) : input_(input) {}
 
   // For each part, in the order of the file.
   void note_part(uint64_t offset, ByteView packed, const backup::Part& part);
-  // `wanted` has an element for each new shard.
-  Status merge(const std::vector<bool>& wanted, MergedItems* out);
+  // `wanted` has an element for each new shard. Up to `at_once` of them get items together.
+  Status merge(const std::vector<bool>& wanted, uint32_t at_once, MergedItems* out);
 
  private:
   struct Place {
@@ -61,7 +60,7 @@ class PartMerger {
     std::vector<const Source*> sources;
   };
 
-  std::vector<Pass> plan(const std::vector<bool>& wanted) const;
+  std::vector<Pass> plan(const std::vector<bool>& wanted, uint32_t at_once) const;
   Status merge_sources(std::span<const Source* const> sources,
                        const std::function<Status(const backup::Item&)>& take,
                        const std::function<void()>& part_read);

@@ -69,7 +69,7 @@ TEST(PartMerger, EachShardGetsItsKeysOnceAndInOrder) {
   const std::pair<uint32_t, uint32_t> counts[] = {{8, 8}, {8, 3}, {5, 7}, {32, 1}, {1, 100}};
   for (const auto& [sources, shards] : counts) {
     MergedFile file(sources);
-    ASSERT_TRUE(file.merger.merge(std::vector<bool>(shards, true), &file).ok());
+    ASSERT_TRUE(file.merger.merge(std::vector<bool>(shards, true), 64, &file).ok());
     std::set<std::string> all;
     for (const auto& [shard, keys] : file.shards) {
       EXPECT_TRUE(std::ranges::is_sorted(keys)) << sources << " to " << shards;
@@ -86,21 +86,21 @@ TEST(PartMerger, EachShardGetsItsKeysOnceAndInOrder) {
 
 TEST(PartMerger, ReadsOnlyTheSourcesOfWantedShards) {
   MergedFile file(4);
-  ASSERT_TRUE(file.merger.merge({false, true, false, false}, &file).ok());
+  ASSERT_TRUE(file.merger.merge({false, true, false, false}, 64, &file).ok());
   EXPECT_EQ(file.ended, std::set<uint32_t>{1});
   EXPECT_LT(file.read_bytes, file.bytes.size() / 3);
 }
 
 TEST(PartMerger, LosesNoKeyOfMoreSourcesThanItMerges) {
   MergedFile file(PartMerger::kMaxSources + 50);
-  ASSERT_TRUE(file.merger.merge({true}, &file).ok());
+  ASSERT_TRUE(file.merger.merge({true}, 64, &file).ok());
   EXPECT_EQ(file.shards[0].size(), size_t{kMergedKeys});
 }
 
 TEST(PartMerger, NoticesThatTheFileHasChanged) {
   MergedFile file(2);
   file.bytes.back() ^= 1;
-  EXPECT_EQ(file.merger.merge({true, true}, &file).code, StatusCode::corruption);
+  EXPECT_EQ(file.merger.merge({true, true}, 64, &file).code, StatusCode::corruption);
 }
 
 }  // namespace

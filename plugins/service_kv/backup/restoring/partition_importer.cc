@@ -4,7 +4,9 @@
 #include <functional>
 #include <utility>
 
+#include "backup/restoring/restored_storage.h"
 #include "grey/glue/bytes.h"
+#include "grey/glue/memory_share.h"
 #include "grey/glue/wait.h"
 
 namespace grey::kv {
@@ -15,9 +17,11 @@ constexpr uint32_t kExpiryPageItems = 16384;
 constexpr uint64_t kImportRetryNs = 20'000'000;
 constexpr int kImportAttempts = 500;
 
-// Repeats a call while the engine is busy. An engine without space for a commit says that too.
+// Repeats a call while the engine is busy. An engine without space for a commit says that too, and
+// its first refusal has the cause.
 Status wait_unless_busy(Loop* loop, const std::function<void(Completion*)>& begin) {
-  Status status = wait_on(loop, begin);
+  const Status first = wait_on(loop, begin);
+  Status status = first;
   for (int attempt = 1; status.code == StatusCode::busy && attempt < kImportAttempts; ++attempt) {
     Completion* paused = nullptr;
     FunctionTask wake([&paused] { paused->complete(ok_status()); });
@@ -32,7 +36,7 @@ Status wait_unless_busy(Loop* loop, const std::function<void(Completion*)>& begi
       begin(done);
     });
   }
-  return status;
+  return status.code == StatusCode::busy ? first : status;
 }
 
 // The keys of one page that expire, with the heads of their records.
@@ -59,6 +63,15 @@ struct ExpiryPage final : ScanDone {
 
 }  // namespace
 
+// An engine may buffer several MiB for each import, and keep a file open.
+PartitionImporter::PartitionImporter(Host* host, Storage* storage, uint64_t index, uint64_t term)
+    : loop_(host->loop(0)),
+      storage_(storage),
+      index_(index),
+      term_(term),
+      max_imports_(static_cast<uint32_t>(memory_share(host->config(), {16 << 20, 8, 128}))),
+      filler_(host, storage, index, term) {}
+
 Status PartitionImporter::open(uint32_t partition) {
   PartitionState state{};
   state.struct_size = sizeof(state);
@@ -67,10 +80,11 @@ Status PartitionImporter::open(uint32_t partition) {
 }
 
 Status PartitionImporter::begin_import(uint32_t partition) {
-  if (imports_.size() == kMaxImports) return filler_.open(partition);
+  if (imports_.size() == max_imports_) return filler_.open(partition);
   StorageImport* import = nullptr;
   const Status status = wait_unless_busy(loop_, [&](Completion* done) {
-    done->complete(storage_->begin_import(partition, index_, term_, view_of(""), &import));
+    done->complete(
+        storage_->begin_import(partition, index_, term_, view_of(kRestoreLabel), &import));
   });
   if (status.ok()) imports_[partition].target = Ref<StorageImport>::adopt(import);
   return status;

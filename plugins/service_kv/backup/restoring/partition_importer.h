@@ -20,16 +20,11 @@ namespace grey::kv {
 // Blocking, on one thread that is no loop's.
 class PartitionImporter {
  public:
-  // Each takes memory and a file.
-  static constexpr size_t kMaxImports = 128;
-
   // `index` is the partitions' position and the records' revision.
-  PartitionImporter(Host* host, Storage* storage, uint64_t index, uint64_t term)
-      : loop_(host->loop(0)),
-        storage_(storage),
-        index_(index),
-        term_(term),
-        filler_(host, storage, index, term) {}
+  PartitionImporter(Host* host, Storage* storage, uint64_t index, uint64_t term);
+
+  // So many can be in progress. Further partitions get ordinary writes.
+  uint32_t max_imports() const { return max_imports_; }
 
   Status open(uint32_t partition);
   // Copies the item.
@@ -58,6 +53,7 @@ class PartitionImporter {
   Storage* const storage_;
   const uint64_t index_;
   const uint64_t term_;
+  const uint32_t max_imports_;
   PartitionFiller filler_;     // has the partitions that are in neither of the following
   std::set<uint32_t> unused_;  // partitions without an item
   std::map<uint32_t, Import> imports_;

@@ -97,6 +97,23 @@ uint64_t RestoredStorage::revision_for(uint32_t partition) const {
   return partition == kControlGroup ? 0 : first_revision_.load(std::memory_order_relaxed);
 }
 
+bool RestoredStorage::lacks_first_revision(const GenesisRecord& record, uint32_t own_number) {
+  if (record.admission.number == 0 || record.admission.number == own_number) return false;
+  for (uint32_t partition = 1; partition <= record.settings.shards; ++partition) {
+    PartitionState state{};
+    state.struct_size = sizeof(state);
+    if (!engine_->open_partition(partition, &state).ok()) continue;
+    if (text_of(engine_->import_label(partition)) == kRestoreLabel) return true;
+  }
+  return false;
+}
+
+// Consensus expects only its own labels.
+ByteView RestoredStorage::import_label(uint32_t partition) noexcept {
+  const ByteView label = engine_->import_label(partition);
+  return text_of(label) == kRestoreLabel ? ByteView{nullptr, 0} : label;
+}
+
 Object* RestoredStorage::query(const char* interface_id) noexcept {
   Object* own = Implements::query(interface_id);
   return own ? own : engine_->query(interface_id);

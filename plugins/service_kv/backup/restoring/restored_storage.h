@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string_view>
 
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
@@ -21,6 +22,9 @@ inline constexpr uint64_t kProvisionalRevision = kRevisionJump;
 // A data directory of a lower level may be opened by a version without this wrapper.
 inline constexpr uint32_t kProvisionalRecordsLevel = 6;
 
+// Of a restore's imports. It shows that a partition may have provisional records.
+inline constexpr std::string_view kRestoreLabel = "provisional";
+
 // Has the contract of Storage. The optional interfaces are the engine's.
 class RestoredStorage final : public Implements<Storage> {
  public:
@@ -28,6 +32,10 @@ class RestoredStorage final : public Implements<Storage> {
 
   // Before the first read of a shard.
   void set_cluster(const GenesisRecord& record) { first_revision_ = record.revisions.first; }
+
+  // Whether the node's bootstrap record is that of a later member, which lacks the first revision
+  // that this node needs. Blocks.
+  bool lacks_first_revision(const GenesisRecord& record, uint32_t own_number);
 
   Object* query(const char* interface_id) noexcept override;
   Status try_get(uint32_t partition, ByteView key, ValueSink* sink) noexcept override;
@@ -47,9 +55,7 @@ class RestoredStorage final : public Implements<Storage> {
                       ByteView label, StorageImport** out) noexcept override {
     return engine_->begin_import(partition, applied_index, applied_term, label, out);
   }
-  ByteView import_label(uint32_t partition) noexcept override {
-    return engine_->import_label(partition);
-  }
+  ByteView import_label(uint32_t partition) noexcept override;
   void submit_flush(Loop* loop, Completion* done) noexcept override {
     engine_->submit_flush(loop, done);
   }

@@ -94,13 +94,13 @@ class ForkJob {
     co_return false;
   }
 
-  // Repeats a call that the engine has refused without any effect.
-  Async<Status> persist(std::function<Async<Status>()> call) {
+  // Repeats a call that the engine has refused. After `no_space`, a commit may have had an effect.
+  Async<Status> persist(std::function<Async<Status>()> call, bool waits_for_space = true) {
     const uint64_t deadline_ns = scope_->now_ns() + kForkPatienceNs;
     while (may_continue()) {
       const Status status = co_await call();
-      const bool is_refusal =
-          status.code == StatusCode::busy || status.code == StatusCode::no_space;
+      const bool is_refusal = status.code == StatusCode::busy ||
+                              (waits_for_space && status.code == StatusCode::no_space);
       parent_->fork_progress.lacks_space = status.code == StatusCode::no_space;
       if (!is_refusal || scope_->now_ns() > deadline_ns) co_return status;
       co_await scope_->sleep(kForkPollNs);
@@ -209,7 +209,7 @@ class ForkJob {
   Async<Status> commit() {
     for (auto& entry : imports_) {
       const auto commit = [import = &entry.second] { return import->commit(); };
-      Status status = co_await persist(commit);
+      Status status = co_await persist(commit, false);
       if (status.ok() && engine_->durable_index(entry.first) >= kForkIndex) continue;
       if (status.ok())
         status = make_status(StatusCode::unsupported, "the engine is not persistent");
