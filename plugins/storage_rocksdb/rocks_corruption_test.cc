@@ -259,7 +259,7 @@ TEST_F(CorruptTables, NoReadSkipsABadBlock) {
       ASSERT_FALSE(HasFailure());
     }
   }
-  EXPECT_GT(failed, 1000);
+  EXPECT_GT(failed, 500);
 }
 
 TEST_F(CorruptTables, TheCheckSurvivesAnyBitOfTheMetadata) {

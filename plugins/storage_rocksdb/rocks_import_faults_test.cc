@@ -31,6 +31,8 @@ class ImportFaultsTest : public testing::Test {
     host_.settings["compression"] = "none";
     options_ = rocks::make_options(host_.config());
     options_.target_file_size_base = 32 << 10;
+    // The room for a flush includes the filter, which alone would exceed these tests' disks.
+    options_.memtable_prefix_bloom_size_ratio = 0;
     options_.env = &disk_;
     options_.sst_file_manager->SetDeleteRateBytesPerSecond(0);
     options_.info_log = std::make_shared<rocks::HostLogger>(host_.log());

@@ -7,6 +7,7 @@
 
 #include "encryption/encryption_operator.h"
 #include "grey/glue/mark.h"
+#include "layout/split_record.h"
 #include "levels.h"
 #include "sim_variety.h"
 
@@ -16,6 +17,11 @@ namespace {
 uint32_t machines_of(const SimOptions& options) {
   const bool more = scenario_of(options) != Scenario::fixed;
   return options.nodes + (more ? kNewcomers : 0);
+}
+
+// A split that forks sends no pages.
+uint32_t installed_level(const SimOptions& options) {
+  return options.focus == TxnFocus::pages ? kv::kForkLevel - 1 : greyd::kLevels.highest;
 }
 
 uint32_t choose_loops(uint64_t seed, uint32_t machine, uint64_t start) {
@@ -41,7 +47,7 @@ SimCluster::SimCluster(const SimOptions& options, const PluginSet& plugins)
       register_disks_(daemons_.size()),
       held_(daemons_.size()),
       starts_(daemons_.size()),
-      installed_levels_(daemons_.size(), greyd::kLevels.highest),
+      installed_levels_(daemons_.size(), installed_level(options)),
       most_groups_(daemons_.size()),
       errors_before_(daemons_.size()) {
   if (options.tls) tls_ = std::make_unique<SimTls>(options.seed);

@@ -31,7 +31,10 @@ CALLBACK_EXCEPTIONS = {
     # They implement the SDK's storage interfaces, whose callers pass no scope.
     "backup/overlay_storage.cc": {"self-deletion", "a ScanDone class"},
     "backup/overlay_view.cc": {"self-deletion", "a ScanDone class"},
+    "backup/restoring/restored_storage.cc": {"self-deletion", "a ScanDone class"},
     "backup/salvage_view.h": {"a ScanDone class"},
+    # It blocks a thread that is no event loop, where a job cannot run.
+    "backup/restoring/partition_importer.cc": {"make_timer", "a ScanDone class"},
     # A state machine that messages drive, not a sequence of steps.
     "cluster/genesis.cc": {"make_timer"},
     # Shutdown must not wait for the resolver.
