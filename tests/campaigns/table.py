@@ -107,6 +107,13 @@ CLUSTERS = [
                with_release("0.2.0", python("splits/growth_test.py", f"--long --engine {engine} Growth.test_{case}")),
                ["build-product", "build-0.2.0"])
       for engine in ENGINES for name, case in (("healthy", "without_faults"), ("kills", "with_kills"))),
+    Campaign("splits-upgrade", 3, with_release("0.4.0", python("splits/upgrade_test.py")),
+             ["build-product", "build-0.4.0"]),
+    Campaign("splits-and-restores-kills", 25,
+             python("encryption/bulk_crashes_test.py",
+                    *(f"{engine}.test_{case}" for engine in ("EncryptedRocksDb", "Lmdb")
+                      for case in ("split", "restore", "first_start_after_a_restore"))),
+             ["build-tests"]),
     *parts("overload", python("overload/overload_test.py", *(f"--long --part {k}/4" for k in range(1, 5))), 1,
            minutes=20),
     # Both engines at once, however many cores there are: each takes 50 minutes.

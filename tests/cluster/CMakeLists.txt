@@ -38,6 +38,7 @@ list(APPEND options_membership_example NEEDS template_membership)
 list(APPEND options_returns SAMPLED)
 list(APPEND options_slow_disk NEEDS slow_sync)
 list(APPEND options_slow_request NEEDS slow_sync)
+list(APPEND options_split_fork NEEDS slow_sync)
 list(APPEND options_verify NEEDS shifted_clock)
 
 file(GLOB scripts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)

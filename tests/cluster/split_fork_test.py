@@ -1,7 +1,12 @@
 #!/usr/bin/env python3
 """Each node builds the new shards of a split from its own replica, or gets them from another node."""
+import random
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
 from access_fixture import PATIENCE_S
 from harness import main, wait_until
+from slow_disks import SlowDisks
 from split_test import SETTINGS, SplitTest
 
 MIB = 1 << 20
@@ -33,6 +38,34 @@ class Forks(SplitTest):
             self.assertLess(total(node, LOGGED) - logged, MIB)
         # A replica that is late may need a snapshot, but a quorum has built the new shards.
         self.assertLessEqual(sum(total(node, RECEIVED) > 0 for node in cluster.nodes), 1)
+
+    def test_no_write_fails_with_large_values_and_slow_syncs(self):
+        disks, stop = SlowDisks(), threading.Event()
+        self.addCleanup(disks.close)
+        cluster = self.start(shards=1, network=disks)
+        self.fill(40, 256 << 10)
+        for node in cluster.nodes:
+            disks.set_delay(node.index, 100)
+
+        def write(key):
+            with self.node.client(PATIENCE_S) as client:
+                while not stop.is_set():
+                    value = random.randbytes(256 << 10)
+                    response = client.put(key, value)
+                    self.assertEqual(response.status, 200, response)
+                    self.stored[key] = (value, response.etag)
+
+        with ThreadPoolExecutor(8) as pool:
+            writers = pool.map(write, [f"hot-{number}" for number in range(8)])
+            try:
+                self.ctl("split", "0", "--no-wait")
+                self.wait_for_job(lambda job: job["done"])
+            finally:
+                stop.set()
+            list(writers)
+        for node in cluster.nodes:
+            disks.set_delay(node.index, 0)
+        self.finish_split()
 
     def test_nodes_that_restart_during_the_copy_get_snapshots(self):
         cluster = self.start(shards=1)

@@ -22,9 +22,10 @@ SLOW = {"snapshot_rate": 64 << 10}
 
 
 class SplitTest(ClusterTest):
-    def start(self, count=3, shards=2, engine="rocksdb", configure=None):
-        self.cluster = cluster = AccessCluster(count, shards, configure=configure)
+    def start(self, count=3, shards=2, engine="rocksdb", configure=None, network=None, greyd=None):
+        self.cluster = cluster = AccessCluster(count, shards, configure=configure, network=network)
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
+        cluster.greyd = greyd or cluster.greyd
         for node, own in zip(cluster.nodes, [engine] * count if isinstance(engine, str) else engine):
             cluster.replace["engine: rocksdb"] = f"engine: {own}"
             node.write_config()

@@ -7,4 +7,6 @@ endforeach()
 grey_add_harness_test(encryption_rotation_test rotation_test.py LABELS cluster)
 grey_add_harness_test(start_check_test ../../kernel/check/start_check_test.py LABELS cluster)
 grey_add_harness_test(encryption_crashes_test crashes_test.py SAMPLED NEEDS crash_points LABELS cluster long-sample)
+grey_add_harness_test(encryption_bulk_crashes_test bulk_crashes_test.py ARGS --sample NEEDS crash_points
+                      LABELS cluster long-sample rotating)
 grey_add_harness_test(encryption_data_directory_test ../../kernel/encryption/data_directory_test.py LABELS cluster)

@@ -32,11 +32,11 @@ class CrashPoints(Loopback):
                 f"GREY_CRASH_FILE={self.control}", f"GREY_CRASH_PATHS={self.paths}", *command]
 
 
-class Crashes(EncryptionTest):
-    def prepare(self, encrypted):
+class CrashSweep(EncryptionTest):
+    def prepare(self, encrypted, engine="rocksdb"):
         """Saves a data directory with some writes in tables, and others only in the log."""
         self.points, self.markers = CrashPoints(), Markers()
-        cluster = self.start(1, encrypted, self.points)
+        cluster = self.start(1, encrypted, self.points, engine)
         self.node, = cluster.nodes
         self.markers.write(cluster)
         cluster.restart(self.node)
@@ -44,7 +44,8 @@ class Crashes(EncryptionTest):
         self.node.kill()
         Path(self.node.data_dir, "reserve").unlink()
         self.saved = shutil.copytree(self.node.data_dir, Path(cluster.directory, "saved"))
-        cluster.use_key_file(self.node)
+        if engine == "rocksdb":
+            cluster.use_key_file(self.node)
 
     def arm(self, step):
         self.points.control.write_bytes(bytes(step))
@@ -88,14 +89,16 @@ class Crashes(EncryptionTest):
         report(f"killed at {count} steps: {', '.join(map(' '.join, self.crashes()))}")
         self.assertGreater(count, 1)
 
-    def sweep_key_change(self, operation, check):
-        self.sweep(operation, check, KEY_FILES if Settings.sample else "*")
-        self.assertLessEqual({("rename", "keyring"), ("rename", "keyring.copy")}, set(self.crashes()))
-
     def start_armed(self, step):
         self.arm(step)
         self.node.start()
         self.until_killed_or(lambda: self.node.state() == "healthy")
+
+
+class Crashes(CrashSweep):
+    def sweep_key_change(self, operation, check):
+        self.sweep(operation, check, KEY_FILES if Settings.sample else "*")
+        self.assertLessEqual({("rename", "keyring"), ("rename", "keyring.copy")}, set(self.crashes()))
 
     def check_rewrite_finishes(self):
         self.rewrite()

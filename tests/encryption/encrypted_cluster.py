@@ -158,10 +158,15 @@ class EncryptionTest(ClusterTest):
         self.addCleanup(lambda: cluster.close(keep=self._has_failed() or Settings.keep))
         return cluster
 
-    def start(self, count: int, encrypted: bool = True, network: Any = None) -> EncryptedCluster:
-        self.create(count, encrypted, network).start().wait_healthy()
-        self.cluster.greyctl("cluster", "finalize")
-        return self.cluster
+    def start(self, count: int, encrypted: bool = True, network: Any = None,
+              engine: str = "rocksdb") -> EncryptedCluster:
+        cluster = self.create(count, encrypted, network)
+        cluster.replace["engine: rocksdb"] = f"engine: {engine}"
+        for node in cluster.nodes:
+            node.write_config()
+        cluster.start().wait_healthy()
+        cluster.greyctl("cluster", "finalize")
+        return cluster
 
     def assert_intact(self) -> None:
         self.assertEqual(self.cluster.lost_writes(), [])
