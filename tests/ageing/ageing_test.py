@@ -62,12 +62,23 @@ class Churn(harness.ClusterTest):
 
 
 class Quiet(harness.ClusterTest):
+    def wait_for_background_writes(self):
+        """A compaction takes real time. Stepping on would put many minutes of flushes into each of its seconds."""
+        node = self.cluster.nodes[0]
+
+        def is_quiet():
+            before = written_bytes(node)
+            time.sleep(0.1)
+            return written_bytes(node) == before
+
+        harness.wait_until(is_quiet, PATIENCE_S, "the end of the node's writes", 0)
+
     def put_every_ten_seconds(self, client, minutes):
         for number in range(6 * minutes):
             client.put_retrying(f"alive/{number % 4}", str(number))
             self.cluster.advance(10)
             client.request("GET", "/healthz")  # wakes the node's timers
-            time.sleep(0.1)  # for the work that they start
+            self.wait_for_background_writes()
 
     def test_a_nearly_idle_node_writes_less_than_1_gb_a_day(self):
         cluster = self.cluster = self.own(SteppedCluster(1, 32)).serve()
