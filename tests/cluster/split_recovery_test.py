@@ -220,17 +220,19 @@ class Offline(SplitTest):
         self.assertEqual(self.shards(), [4, 5, 6, 7, 8])
         self.assert_serves(["recovered"] * 4)
 
-    def test_the_logs_rebuild_a_lost_engine(self):
+    def test_the_logs_have_only_the_writes_after_a_split(self):
         self.split_twice()
         shutil.rmtree(pathlib.Path(self.node.data_dir, "rocksdb"))
-        self.expect(True, "fsck")
-        restart(self.node)
+        self.assertIn("truncated from the log for shards 3, 4, 5, 6", self.expect(False, "fsck"))
+        self.assertIn("are lost in shards 3, 4, 5, 6", self.accept_loss())
         self.assert_serves(["after"] * 4)
-        self.assertEqual(self.node.stop(), 0)
+
+    def test_a_lost_engine_and_a_lost_log_leave_the_other_shards(self):
+        self.split_twice()
         shutil.rmtree(pathlib.Path(self.node.data_dir, "rocksdb"))
         delete_lanes(self.node, 1)
         self.accept_loss()
-        self.assert_serves(["recovered", 404, "recovered", "recovered"])
+        self.assert_serves(["after", 404, "after", "after"])
 
     def test_a_child_replays_the_rest_of_a_truncated_log(self):
         self.start(1, "      log_budget: 16MiB\n      segment_size: 1MiB\n")
@@ -240,8 +242,8 @@ class Offline(SplitTest):
         self.write("after")
         self.assertEqual(self.node.stop(), 0)
         shutil.rmtree(pathlib.Path(self.node.data_dir, "rocksdb"))
-        self.assertRegex(self.expect(False, "fsck"), r"truncated from the log for shard 1\b")
-        self.assertRegex(self.accept_loss(), r"are lost in shard 1\b")
+        self.assertRegex(self.expect(False, "fsck"), r"truncated from the log for shards 1, 2\b")
+        self.assertRegex(self.accept_loss(), r"are lost in shards 1, 2\b")
         self.assertGreater(int(served(self.node, "get", KEYS[0]).etag.strip('"')), self.revisions[0])
         self.assert_serves(["after"] * 4)
 

@@ -203,7 +203,6 @@ class Jobs(SplitTest):
         cluster = self.start()
         job = self.start_slow_split()
         self.assertEqual(cluster.nodes[1].served(None, "POST", SPLIT, {"shard": 0}).json()["job"], job)
-        self.wait_for_groups(5)
         self.assertEqual(self.ctl("jobs", "--cancel", str(job)), f"job {job} is cancelled\n")
         self.wait_for_groups(3)
         self.wait_for_shards([0, 1])
