@@ -23,7 +23,8 @@ RARE_FIELDS = {"AuditEvent.suppressed", "KeyCount.next", "Keyspace.next", "Lease
                "RecoveryGroup.last_entry_ms", "RecoveryGroup.missing_entries", "RecoveryGroup.split",
                "RecoveryPlan.splits", "RenamedKeys.next", "NodeEncryption.obstacle", "NodeEncryption.key_problem",
                "NodeEncryption.pending_master_key", "NodeEncryption.key_check_pending",
-               "NodeEncryption.systemd_credentials", "RecoveryGroup.unconfirmed_entries"}
+               "NodeEncryption.systemd_credentials", "RecoveryGroup.unconfirmed_entries",
+               "PrefixDeleteError.next", "PrefixDeleteResult.next"}
 
 
 def session(serial):

@@ -83,6 +83,7 @@ class RestoredView final : public Implements<StorageView> {
     view_->position(applied_index, applied_term);
   }
   void submit_scan(Loop* loop, const ScanRequest* request, ScanDone* done) noexcept override {
+    // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
     view_->submit_scan(loop, request, new RestoredScan(done, revision_));
   }
 
@@ -128,12 +129,14 @@ Status RestoredStorage::try_get(uint32_t partition, ByteView key, ValueSink* sin
 void RestoredStorage::submit_get(Loop* loop, uint32_t partition, ByteView key,
                                  ValueDone* done) noexcept {
   const uint64_t revision = revision_for(partition);
+  // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
   if (revision != 0 && is_user_key(key)) done = new RestoredGet(done, revision);
   engine_->submit_get(loop, partition, key, done);
 }
 
 void RestoredStorage::submit_scan(Loop* loop, const ScanRequest* request, ScanDone* done) noexcept {
   const uint64_t revision = revision_for(request->partition);
+  // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
   if (revision != 0 && request->keys_only == 0) done = new RestoredScan(done, revision);
   engine_->submit_scan(loop, request, done);
 }
