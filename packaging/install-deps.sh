@@ -15,7 +15,7 @@ policy=$root/usr/sbin/policy-rc.d
 
 build=(
   g++ cmake ninja-build pkgconf curl
-  librocksdb-dev liblmdb-dev libzstd-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libssl-dev
+  librocksdb-dev liblmdb-dev liblz4-dev libzstd-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libssl-dev
   libcurl4-openssl-dev libxxhash-dev prometheus-cpp-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libjs-chart.js
   libnghttp2-dev libprotozero-dev zlib1g-dev
 )
@@ -60,7 +60,7 @@ print_requirements() {
   cat <<TEXT
 Dependencies are installed automatically only on Debian 12, Debian 13 and Ubuntu 24.04. Grey needs:
   tools:      g++ 12+ or clang 14+, CMake 3.25+, Ninja, pkg-config, curl
-  libraries:  Boost 1.81+ (JSON, URL, Program Options), OpenSSL 3, libcurl, RocksDB, LMDB, zstd, xxHash,
+  libraries:  Boost 1.81+ (JSON, URL, Program Options), OpenSSL 3, libcurl, RocksDB, LMDB, LZ4, zstd, xxHash,
               yaml-cpp, spdlog, fmt, prometheus-cpp, Lua 5.1, lua-cjson, lua-bitop, nghttp2, protozero, zlib,
               all with their headers; Chart.js 3 (cmake -DGREY_CHART_JS=/path/to/chart.min.js)
   optional:   ccache, mold, mimalloc, liburing

@@ -8,6 +8,7 @@ find_package(RocksDB REQUIRED)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash>=0.8.0)
+pkg_check_modules(CODECS REQUIRED IMPORTED_TARGET liblz4 libzstd)
 grey_add_plugin(storage_rocksdb ENTRY plugin.cc
   SOURCES rocks_descriptors.cc rocks_engine.cc rocks_import.cc rocks_log.cc rocks_options.cc
           rocks_pace.cc rocks_page_cache.cc rocks_partitioner.cc rocks_room.cc rocks_scan.cc
@@ -23,7 +24,9 @@ grey_add_plugin(storage_rocksdb ENTRY plugin.cc
           rocks_flush_marker.cc rocks_open_check.cc rocks_slowdown.cc
           rocks_flushed_keys.cc rocks_garbage_survey.cc rocks_merge_choice.cc rocks_table_samples.cc
           rocks_verify_runs.cc rocks_direct_reads.cc
-  LIBRARIES grey::common OpenSSL::Crypto PkgConfig::XXHASH
+          point_reads/block_search.cc point_reads/engine_gets.cc point_reads/lookup_trace.cc
+          point_reads/table_layouts.cc
+  LIBRARIES grey::common OpenSSL::Crypto PkgConfig::XXHASH PkgConfig::CODECS
             $<IF:$<TARGET_EXISTS:RocksDB::rocksdb-shared>,RocksDB::rocksdb-shared,RocksDB::rocksdb>)
 
 if(NOT GREY_BUILD_TESTS)
@@ -35,6 +38,7 @@ grey_add_test(storage_rocksdb_test
           rocks_scan_test.cc rocks_space_test.cc rocks_compactor_test.cc rocks_cold_gets_test.cc
           rocks_key_counts_test.cc rocks_large_blocks_test.cc rocks_scan_batches_test.cc
           rocks_flush_test.cc rocks_open_check_test.cc rocks_options_test.cc rocks_slowdown_test.cc
+          point_reads/engine_gets_test.cc point_reads/table_layouts_test.cc
   LIBRARIES storage_rocksdb_objects grey::testkit)
 grey_add_test(storage_rocksdb_background_test
   SOURCES rocks_background_test.cc

@@ -1,9 +1,9 @@
 #include "rocks_block_mask.h"
 
-#include <xxhash.h>
-
 #include <cstring>
 #include <utility>
+
+#include "point_reads/block_search.h"
 
 namespace grey::rocks {
 namespace {
@@ -16,9 +16,7 @@ thread_local std::pair<uint64_t, size_t> latest_table_read;
 void write_empty_block(char* block, size_t size) {
   const size_t checked = size - sizeof(uint32_t);
   std::memset(block, 0, checked);
-  // The table format's kXXH3 checksum hashes all but the compression type, and then mixes that in
-  // by a step that changes nothing for type 0.
-  const auto checksum = static_cast<uint32_t>(XXH3_64bits(block, checked - 1));
+  const uint32_t checksum = block_checksum({block, checked - 1}, 0);
   std::memcpy(block + checked, &checksum, sizeof(checksum));
 }
 

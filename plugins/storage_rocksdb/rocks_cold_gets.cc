@@ -17,18 +17,28 @@ constexpr uint64_t kHeldValueBytes = 1 << 20;  // more is returned before the ba
 constexpr int kPrefetchesPerGet = 3;           // a filter, an index and a data block
 
 struct ColdGet final : ValueSink {
-  ColdGet(uint32_t its_partition, ByteView its_key, ValueDone* its_done, MissedBlock block)
-      : partition(its_partition),
-        key(Buffer::copy_of(its_key)),
-        done(its_done),
-        missed(std::move(block)) {}
+  ColdGet(uint32_t its_partition, ByteView its_key, ValueDone* its_done)
+      : partition(its_partition), key(Buffer::copy_of(its_key)), done(its_done) {}
   void value(ByteView bytes) noexcept override { found = Buffer::copy_of(bytes); }
+
+  // Continues from this thread's latest lookup. False if that has left no block to fetch.
+  bool take_over_lookup(RocksEngine* engine) {
+    suspended = engine->take_suspended_get(partition, key.view());
+    missed = take_missed_block().value_or(MissedBlock{});
+    if (missed.size == 0) {
+      suspended.reset();  // a large block is read under a LargeBlockGuard
+      return false;
+    }
+    ++prefetches;
+    return true;
+  }
 
   uint32_t partition;
   Buffer key;
   ValueDone* done;
   MissedBlock missed;
-  int prefetches = missed.size != 0 ? 1 : 0;
+  std::optional<SuspendedGet> suspended;  // if `missed` is a data block
+  int prefetches = 0;
   Status status = make_status(StatusCode::busy, "the worker queue is full");
   Buffer found;
 };
@@ -73,13 +83,13 @@ class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
   void advance(ColdGet get) {
     const AwaitedBlock awaited(&get.missed);
     const bool waits = get.prefetches == kPrefetchesPerGet;
-    get.status = engine_->get(get.partition, get.key.view(), !waits, &get);
+    get.status = get.suspended && engine_->resume_get(*get.suspended, &search_, &get)
+                     ? ok_status()
+                     : engine_->get(get.partition, get.key.view(), !waits, &get);
     if (get.status.code != StatusCode::would_block) {
       finished_bytes_ += get.found.size();
       finished_.push_back(std::move(get));
-    } else if (std::optional<MissedBlock> next = take_missed_block()) {
-      get.missed = std::move(*next);
-      ++get.prefetches;
+    } else if (get.take_over_lookup(engine_)) {
       waiting_.push_back(std::move(get));
     } else {  // a large value or a closed table
       owner_->get_alone(loop_, get.partition, std::move(get.key), get.done);
@@ -101,6 +111,7 @@ class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
   std::deque<ColdGet> waiting_;
   std::deque<ColdGet> finished_;
   uint64_t finished_bytes_ = 0;
+  BlockSearch search_;
 };
 
 ColdGets::ColdGets(Host* host, RocksEngine* engine)
@@ -130,7 +141,9 @@ void ColdGets::submit(Loop* loop, uint32_t partition, ByteView key, ValueDone* d
     auto start = [batch] { batch->start(); };
     loop->defer(TurnPhase::flush, new OnceTask<decltype(start)>(std::move(start)));
   }
-  batch->add({partition, key, done, take_missed_block().value_or(MissedBlock{})});
+  ColdGet get(partition, key, done);
+  get.take_over_lookup(engine_);
+  batch->add(std::move(get));
 }
 
 }  // namespace grey::rocks

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "rocks_merge_choice.h"
+#include "rocks_options.h"
 #include "rocks_table_rewriter.h"
 
 namespace grey::rocks {
@@ -92,12 +93,13 @@ void Compactor::stop() {
 // Pauses for as long as it has worked, which leaves the disk to RocksDB's own compactions.
 void Compactor::run(uint64_t block_cache_bytes) {
   using Clock = std::chrono::steady_clock;
-  find_unpartitioned_tables(block_cache_bytes);
+  read_table_properties(block_cache_bytes);
   Clock::duration pause = kShortestCompactorPause;
   std::unique_lock lock(mutex_);
   while (!stopped_.wait_for(lock, pause, [this] { return !running_; })) {
     lock.unlock();
     const auto began = Clock::now();
+    choose_filters(block_cache_bytes);
     drop_unused_data();
     drop_tombstones();
     merge_tombstones();
@@ -108,10 +110,25 @@ void Compactor::run(uint64_t block_cache_bytes) {
   }
 }
 
-// Chooses those with the most metadata, until the rest fit into a quarter of the cache.
-void Compactor::find_unpartitioned_tables(uint64_t block_cache_bytes) {
+void Compactor::read_table_properties(uint64_t block_cache_bytes) {
   rocksdb::TablePropertiesCollection all;
   if (!engine_->db()->GetPropertiesOfAllTables(&all).ok()) return;  // the next start tries again
+  for (const auto& [path, table] : all) engine_->layouts().add(path, *table);
+  choose_filters(block_cache_bytes);
+  find_unpartitioned_tables(all, block_cache_bytes);
+}
+
+void Compactor::choose_filters(uint64_t block_cache_bytes) {
+  const uint64_t version = engine_->table_list_version();
+  if (std::exchange(filters_version_, version) == version) return;
+  const double metadata_bytes = static_cast<double>(block_cache_bytes) * kMetadataShareOfCache;
+  engine_->layouts().choose_filters(live_tables(engine_->db()), engine_->options().num_levels - 1,
+                                    static_cast<uint64_t>(metadata_bytes));
+}
+
+// Chooses those with the most metadata, until the rest fit into a quarter of the cache.
+void Compactor::find_unpartitioned_tables(const rocksdb::TablePropertiesCollection& all,
+                                          uint64_t block_cache_bytes) {
   std::vector<std::pair<uint64_t, std::string>> by_metadata;
   for (const auto& [path, table] : all) {
     if (table->index_partitions != 0) continue;

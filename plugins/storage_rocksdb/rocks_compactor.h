@@ -5,6 +5,8 @@
 // - Tables whose tombstones take much space, after many small keys were deleted.
 // - Tables of earlier releases, whose index and filter are read whole, if they crowd the cache.
 // - Runs of small tables, which ascending keys leave behind, if there are too many to keep open.
+//
+// The same thread keeps the engine's TableLayouts up to date.
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_COMPACTOR_H_
 #define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_COMPACTOR_H_
 
@@ -32,7 +34,10 @@ class Compactor {
 
  private:
   void run(uint64_t block_cache_bytes);
-  void find_unpartitioned_tables(uint64_t block_cache_bytes);
+  void read_table_properties(uint64_t block_cache_bytes);
+  void choose_filters(uint64_t block_cache_bytes);
+  void find_unpartitioned_tables(const rocksdb::TablePropertiesCollection& all,
+                                 uint64_t block_cache_bytes);
   bool has_space() const;
   void drop_unused_data();
   void drop_tombstones();
@@ -51,7 +56,8 @@ class Compactor {
 
   // Used by the thread only.
   bool has_unused_data_ = false;
-  uint64_t merged_version_ = 0;  // of the table list, when no tombstones were worth a merge
+  uint64_t filters_version_ = 0;  // of the table list, when the filters were chosen
+  uint64_t merged_version_ = 0;   // of the table list, when no tombstones were worth a merge
   std::vector<std::string> unpartitioned_;  // file names, the next one last
   std::string unmergeable_count_;           // of tables in the last level when none could be merged
 };

@@ -154,6 +154,7 @@ Status RocksEngine::open_partition(uint32_t partition, PartitionState* state) {
     }
     // What a freshly opened database shows stands in its tables.
     entry.durable_index = entry.position.applied_index;
+    entry.changed_at = db_->GetLatestSequenceNumber();
     Status ready = find_imports(partition, &entry);
     entry.leftovers = entry.exists;  // what a crash has kept from being deleted cannot be seen
     if (ready.ok() && !read_only_) ready = remove_leftovers(partition, entry.exists, &entry);
@@ -304,30 +305,11 @@ Status RocksEngine::write_now(const WriteBatch& batch, bool may_wait) {
   PartitionEntry& stored = partitions_[batch.partition];
   stored.position = entry.position;
   stored.exists = true;
+  stored.changed_at = db_->GetLatestSequenceNumber();
   quarantine_.forget(generation_range(batch.partition, entry.position.generation + 1));
   stored.unfinished_index = 0;
   stored.leftovers = true;
   unfinished_.erase(batch.partition);
-  return ok_status();
-}
-
-Status RocksEngine::get(uint32_t partition, ByteView key, bool from_memory, ValueSink* sink) {
-  PartitionEntry entry;
-  if (!find(partition, &entry)) return make_status(StatusCode::not_found, "no such partition");
-  std::string full = data_prefix(partition, entry.position.generation);
-  full.append(text_of(key));
-  rocksdb::PinnableSlice value;
-  const rocksdb::Status status =
-      from_memory ? lookup_.get_cached(db(), full, &value) : lookup_.get(db(), {}, full, &value);
-  if (from_memory && status.IsIncomplete()) return make_status(StatusCode::would_block);
-  if (!status.ok() || quarantine_.has_ever_masked()) {
-    const Status outcome = read_status(status, {full, full + '\0'});
-    if (!is_current(partition, entry.position.generation)) {
-      return make_status(from_memory ? StatusCode::would_block : StatusCode::busy);
-    }
-    if (!outcome.ok()) return outcome;
-  }
-  sink->value(bytes_of(value));
   return ok_status();
 }
 

@@ -14,12 +14,15 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <shared_mutex>
 #include <string>
 #include <vector>
 
 #include "grey/common/striped_mutex.h"
 #include "grey/storage.h"
+#include "point_reads/block_search.h"
+#include "point_reads/lookup_trace.h"
 #include "rocks_flush_marker.h"
 #include "rocks_flushed_keys.h"
 #include "rocks_keys.h"
@@ -43,11 +46,18 @@ struct PartitionEntry {
   Position position;
   uint64_t durable_index = 0;
   uint64_t unfinished_index = 0;  // where an import that is not committed leads; 0: there is none
+  uint64_t changed_at = 0;        // no write to this generation has a higher sequence number
   bool leftovers = false;         // there may be tables of the next generation that are no import's
   bool undeleted = false;         // some of those were being compacted when the import began
   bool writing = false;           // the database may have more than `position` says
   bool switching = false;         // the generation in `position` may already be deleted
   bool exists = false;            // it has a position record
+};
+
+// A lookup that lacks only one data block.
+struct SuspendedGet {
+  std::string key;  // with its partition's prefix
+  DataBlock block;
 };
 
 class RocksEngine {
@@ -74,6 +84,11 @@ class RocksEngine {
   }
   // With `from_memory` true, `would_block` instead of a read from disk.
   Status get(uint32_t partition, ByteView key, bool from_memory, ValueSink* sink);
+  // This thread's latest get that would block, if it was of this key, has stopped at a data block,
+  // and has seen every write to the partition so far.
+  std::optional<SuspendedGet> take_suspended_get(uint32_t partition, ByteView key);
+  // Reads that block, which may wait. False if it does not hold a value: then repeat the get.
+  bool resume_get(const SuspendedGet& get, BlockSearch* search, ValueSink* sink);
   // `no_space` without trying where the disk has no room for it; writes go on then.
   Status flush();
   Status drop(uint32_t partition);
@@ -134,6 +149,7 @@ class RocksEngine {
   int base_level() const;
 
   FlushedKeys& flushed_keys() { return *flushed_keys_; }
+  TableLayouts& layouts() { return *layouts_; }
   KeyLookup& lookup() { return lookup_; }
   TombstoneTracker& tombstones() { return tombstones_; }
   Quarantine& quarantine() { return quarantine_; }
@@ -191,6 +207,8 @@ class RocksEngine {
   KeyLookup lookup_;
   SlowdownGate slowdown_;
   TombstoneTracker tombstones_;
+  const std::shared_ptr<TableLayouts> layouts_ = std::make_shared<TableLayouts>();
+  std::unique_ptr<rocksdb::Env> traced_env_;
   Quarantine quarantine_{this};
   std::unique_ptr<rocksdb::DB> db_;
   StripedMutex records_;    // shared while a record and its copy in the maps may differ

@@ -23,6 +23,7 @@ void RocksEngine::set_position(uint32_t partition, const Position& position) {
   if (const auto found = partitions_.find(partition); found != partitions_.end()) {
     found->second.position = position;
     found->second.exists = true;
+    found->second.changed_at = db_->GetLatestSequenceNumber();
   }
 }
 

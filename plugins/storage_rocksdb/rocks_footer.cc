@@ -8,6 +8,7 @@
 
 #include "grey/glue/bytes.h"
 #include "grey/glue/wire.h"
+#include "rocks_varint.h"
 
 namespace grey::rocks {
 namespace {
@@ -17,24 +18,12 @@ constexpr size_t kFooterBytes = 53;
 constexpr size_t kFooterHandleBytes = 40;
 constexpr uint64_t kTableMagic = 0x88e241b785f4cff7;
 
-// UINT64_MAX if it is malformed.
-uint64_t take_footer_varint(std::string_view* bytes) {
-  uint64_t value = 0;
-  for (unsigned shift = 0; shift < 63 && !bytes->empty(); shift += 7) {
-    const auto byte = static_cast<uint8_t>(bytes->front());
-    bytes->remove_prefix(1);
-    value |= uint64_t{byte & 0x7FU} << shift;
-    if (byte < 0x80) return value;
-  }
-  return UINT64_MAX;
-}
-
 bool is_valid_footer(std::string_view footer, uint64_t file_bytes) {
   if (footer.size() != kFooterBytes) return false;
   std::string_view handles = footer.substr(1, kFooterHandleBytes);
   for (int block = 0; block < 2; ++block) {
-    const uint64_t offset = take_footer_varint(&handles);
-    const uint64_t size = take_footer_varint(&handles);
+    const uint64_t offset = take_varint(&handles);
+    const uint64_t size = take_varint(&handles);
     if (offset > file_bytes || size > file_bytes - offset) return false;
   }
   const auto checksum = static_cast<uint8_t>(footer.front());

@@ -17,7 +17,11 @@ rocksdb::Status RocksEngine::open_database(const std::string& path,
   std::vector<std::string> names;
   options.env->GetChildren(path, &names).PermitUncheckedError();  // a new database has no directory
   const auto is_table = [](const std::string& name) { return name.ends_with(".sst"); };
-  rocksdb::Options opening = quarantine_.attach(options);
+  traced_env_ = rocksdb::NewCompositeEnv(with_lookup_trace(options.env->GetFileSystem(), layouts_));
+  rocksdb::Options opening = options;
+  opening.env = traced_env_.get();
+  opening.listeners.push_back(layouts_);
+  opening = quarantine_.attach(opening);
   opening.table_properties_collector_factories.push_back(flushed_keys_);
   opening.listeners.push_back(flushed_keys_);
   // These tables are never evicted, so leave half of the cache for later ones.

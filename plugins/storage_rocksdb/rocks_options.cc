@@ -70,7 +70,6 @@ int cache_shard_bits(uint64_t cache_bytes) {
 // Indexes and filters are split into 4 KiB blocks, so a cache miss costs one small read however
 // large the table is. They count against the cache, where they take priority over data.
 rocksdb::BlockBasedTableOptions table_options(ConfigView* config) {
-  constexpr double kMetadataShareOfCache = 0.75;
   constexpr uint64_t kMemoryToPinBytes = uint64_t{2} << 30;
   const uint64_t cache_bytes = block_cache_bytes(config);
   rocksdb::BlockBasedTableOptions table;

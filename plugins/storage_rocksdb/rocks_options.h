@@ -10,6 +10,9 @@
 
 namespace grey::rocks {
 
+// Indexes and filters may fill this much of the block cache before data displaces them.
+inline constexpr double kMetadataShareOfCache = 0.75;
+
 rocksdb::Options make_options(ConfigView* config);
 uint64_t block_cache_bytes(ConfigView* config);
 

@@ -54,6 +54,7 @@ PARSERS = {
                        r"|shard/(command|snapshot|fence|txn_steps|txn_records|change_set|history_table|shard_clock)"
                        r"|shard/lease_(command|records)|watch/watch_token|backup/verify_progress)",
     "swim": r"plugins/membership_swim/(message|swim_(core|receive|beliefs))",
+    "table_block": r"plugins/storage_rocksdb/point_reads/block_search",
     "tls": r"plugins/transport_tls/tls_session|sdk/credentials/node_names",
     "tls_record": r"plugins/transport_tls/tls_session",
 }

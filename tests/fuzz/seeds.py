@@ -159,4 +159,6 @@ def inputs(target: str) -> list[bytes]:
         return service_inputs() + fact_inputs() + [compressed_snapshot_chunk()]
     if target == "resp":
         return resp_inputs()
+    if target == "table_block":  # uncompressed, with the key "a" as its only entry
+        return [b"\0\1a" + bytes([0, 9, 1]) + b"a\1" + bytes(7) + b"v" + bytes(4)]
     return [path.read_bytes() for pattern in FILES.get(target, []) for path in sorted(TREE.glob(pattern))]

@@ -82,9 +82,9 @@ def build_plugin(prefix: Path, build: Path, rocksdb: RocksDb) -> None:
     sources = [path for path in sorted(PLUGIN.rglob("*.cc")) if not path.stem.endswith("_test")]
     plugin = compile_together(prefix, "plugin", sources)
     test = compile_together(prefix, "test", [PLUGIN / "rocks_corruption_test.cc",
-                                             *sorted(PLUGIN.glob("encryption/*_test.cc"))])
+                                             *sorted(PLUGIN.glob("*/*_test.cc"))])
     libraries = [str(build / "sdk/common/libgrey_common.a"),
-                 str(rocksdb.libraries / "librocksdb.so"), "-lxxhash", "-lcrypto",
+                 str(rocksdb.libraries / "librocksdb.so"), "-lxxhash", "-llz4", "-lzstd", "-lcrypto",
                  "-Wl,--allow-shlib-undefined"]
     execute("c++", "-shared", plugin, *libraries,
             f"-Wl,--version-script={TREE / 'sdk/cmake/plugin.exports'}",
@@ -115,7 +115,7 @@ def main() -> int:
         if arguments.build_only:
             continue
         if not passes(prefix / "bin/corruption_test", "--gtest_brief=1"):
-            failed.append(f"corruption and encryption tests with {version}")
+            failed.append(f"corruption, encryption and point-read tests with {version}")
         if not passes(sys.executable, HERE / "data_exchange_test.py", build, prefix, "-k=rocksdb"):
             failed.append(f"data exchange with {version}")
     for name in failed:

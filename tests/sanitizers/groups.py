@@ -9,7 +9,7 @@ GROUPS = {
     "raft": "raft_*_test consensus_raft_*_test membership_swim_test raft_wire_fuzz swim_fuzz seal_fuzz "
             "greysim_checkers_test history_file_test",
     "engines": "storage_*_test key_provider_*_test lmdb_fuzz master_keys_fuzz backup_test backup_fuzz cipher_test "
-               "common_test testkit_sim_test glue_server_test fake_host_test sdk_glue_test",
+               "table_block_fuzz common_test testkit_sim_test glue_server_test fake_host_test sdk_glue_test",
     "kernel": "config_test daemon_test key_ring_test plugin_test greyd_host_*_test greyd_peers_test transport_*_test "
               "credentials_test metrics_prometheus_test config_fuzz preflight_fuzz frame_fuzz peer_port_fuzz "
               "key_ring_fuzz credentials_fuzz tls_fuzz tls_record_fuzz",

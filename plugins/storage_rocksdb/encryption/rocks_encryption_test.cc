@@ -352,6 +352,22 @@ TEST_F(EncryptedEngine, AGetFromMemoryDoesNotWaitForTheDisk) {
   }));
 }
 
+TEST_F(EncryptedEngine, ASuspendedGetDecryptsItsBlock) {
+  struct Sink final : ValueSink {
+    void value(ByteView bytes) noexcept override { text = string_of(bytes); }
+    std::string text;
+  } sink;
+  open(&keys_);
+  populate();
+  ASSERT_EQ(get(1, "MARKER1490", false), StatusCode::ok);  // loads the index and the filter
+  if (!ResidentPages(largest_table()).covers(0, 1) || !evict_tables(directory_)) GTEST_SKIP();
+  ASSERT_EQ(get(1, "MARKER1500", true), StatusCode::would_block);
+  const auto suspended = engine_->take_suspended_get(1, view_of("MARKER1500"));
+  BlockSearch search;
+  EXPECT_TRUE(suspended && engine_->resume_get(*suspended, &search, &sink));
+  EXPECT_EQ(sink.text, model_[1]["MARKER1500"]);
+}
+
 TEST_F(EncryptedEngine, StartsAfterACrashHasTornHeaders) {
   open(&keys_);
   populate();
