@@ -83,6 +83,8 @@ class ColdGets::Batch : public std::enable_shared_from_this<Batch> {
   void advance(ColdGet get) {
     const AwaitedBlock awaited(&get.missed);
     const bool waits = get.prefetches == kPrefetchesPerGet;
+    // Only a lookup puts the block into the block cache.
+    if (get.missed.is_repeated) get.suspended.reset();
     get.status = get.suspended && engine_->resume_get(*get.suspended, &search_, &get)
                      ? ok_status()
                      : engine_->get(get.partition, get.key.view(), !waits, &get);

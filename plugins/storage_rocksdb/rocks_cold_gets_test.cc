@@ -118,7 +118,7 @@ TEST_F(ColdGetsTest, ALookupWaitsForTheAwaitedBlock) {
   EXPECT_TRUE(status.ok());
 }
 
-TEST_F(ColdGetsTest, ABlockEntersThePageCacheWhenItIsMissedAgain) {
+TEST_F(ColdGetsTest, ABlockIsKeptForItsSecondMissAndEntersThePageCacheAtTheThird) {
   Get get;
   ASSERT_EQ(engine_.get(0, view_of(key_of(10'500)), true, &get).code, StatusCode::would_block);
   const MissedBlock missed = take_missed_block().value_or(MissedBlock{});
@@ -135,6 +135,7 @@ TEST_F(ColdGetsTest, ABlockEntersThePageCacheWhenItIsMissedAgain) {
   const std::string bytes = fetch();
   if (bytes.empty()) GTEST_SKIP() << "no asynchronous I/O, or the disk has larger sectors";
   EXPECT_EQ(bytes.size(), missed.size);
+  EXPECT_EQ(fetch(), bytes);
   EXPECT_FALSE(file->contain(missed.offset, missed.size));
   EXPECT_EQ(fetch(), "");
   EXPECT_TRUE(

@@ -19,6 +19,12 @@ constexpr size_t kLargestDirectBlock = 12 << 10;  // larger ones waste little of
 constexpr size_t kSlotBytes = kLargestDirectBlock + 2 * kLargestAlignment;
 constexpr uint64_t kCachedBlockBytes = 4 << 10;
 constexpr uint64_t kMostRememberedMisses = 16 << 20;
+constexpr uint64_t kMemoryPerKeptBlock = 1 << 20;
+constexpr uint64_t kMostKeptBlocks = 16384;
+
+uint64_t hash_of_block(const MissedBlock& block, const ResidentPages& file) {
+  return XXH3_64bits_withSeed(&block.offset, sizeof(block.offset), file.id());
+}
 
 }  // namespace
 
@@ -101,15 +107,31 @@ class DirectReads::Queue {
 };
 
 DirectReads::DirectReads(uint64_t memory_bytes)
-    : misses_(std::clamp<uint64_t>(memory_bytes / kCachedBlockBytes, 1, kMostRememberedMisses)) {}
+    : misses_(std::clamp<uint64_t>(memory_bytes / kCachedBlockBytes, 1, kMostRememberedMisses)),
+      kept_(std::clamp<uint64_t>(memory_bytes / kMemoryPerKeptBlock, 1, kMostKeptBlocks)) {}
 
 DirectReads::~DirectReads() = default;
 
-bool DirectReads::was_missed_recently(const MissedBlock& block, const ResidentPages& file) {
-  const uint64_t hash = XXH3_64bits_withSeed(&block.offset, sizeof(block.offset), file.id());
-  const auto fingerprint = static_cast<uint16_t>(hash >> 48 | 1);
-  return misses_[hash % misses_.size()].exchange(fingerprint, std::memory_order_relaxed) ==
-         fingerprint;
+bool DirectReads::was_missed_recently(uint64_t block_hash) {
+  const auto fingerprint = static_cast<uint16_t>(block_hash >> 48 | 1);
+  std::atomic<uint16_t>& latest = misses_[block_hash % misses_.size()];
+  return latest.exchange(fingerprint, std::memory_order_relaxed) == fingerprint;
+}
+
+bool DirectReads::take_kept_bytes(uint64_t block_hash, MissedBlock* block) {
+  const std::lock_guard lock(mutex_);
+  MissedBlock& kept = kept_[block_hash % kept_.size()];
+  const bool is_same_file =
+      !kept.file.owner_before(block->file) && !block->file.owner_before(kept.file);
+  if (!is_same_file || kept.offset != block->offset || kept.bytes.size() != block->size)
+    return false;
+  block->bytes = std::exchange(kept.bytes, {});
+  return true;
+}
+
+void DirectReads::keep(uint64_t block_hash, const MissedBlock& block) {
+  const std::lock_guard lock(mutex_);
+  kept_[block_hash % kept_.size()] = block;
 }
 
 // Null if direct reads do not work.
@@ -137,21 +159,25 @@ void DirectReads::note_misalignment(size_t alignment) {
 void DirectReads::fetch(std::span<MissedBlock* const> blocks) {
   std::unique_ptr<Queue> queue = take_queue();
   const size_t alignment = alignment_;
-  std::vector<std::shared_ptr<const ResidentPages>> open_files;
+  std::vector<std::pair<MissedBlock*, std::shared_ptr<const ResidentPages>>> direct;
   for (MissedBlock* block : blocks) {
     std::shared_ptr<const ResidentPages> file = block->file.lock();
     if (!file) continue;
+    const uint64_t hash = hash_of_block(*block, *file);
+    block->is_repeated = was_missed_recently(hash);
+    if (block->is_repeated && take_kept_bytes(hash, block)) continue;
     const bool is_direct = queue && alignment != 0 && block->size <= kLargestDirectBlock &&
-                           !was_missed_recently(*block, *file) && file->direct_descriptor() >= 0;
+                           !block->is_repeated && file->direct_descriptor() >= 0;
     if (is_direct) {
       queue->add(block, file->direct_descriptor(), alignment);
-      open_files.push_back(std::move(file));
+      direct.emplace_back(block, std::move(file));
     } else {
       file->prefetch(block->offset, block->size);
     }
   }
   if (!queue) return;
   if (!queue->run()) note_misalignment(alignment);
+  for (const auto& [block, file] : direct) keep(hash_of_block(*block, *file), *block);
   const std::lock_guard lock(mutex_);
   if (queue->works()) idle_queues_.push_back(std::move(queue));
 }

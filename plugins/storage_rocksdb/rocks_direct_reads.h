@@ -2,7 +2,8 @@
 //
 // A random block that is read once costs the page cache more than the disk: it allocates, reads and
 // later evicts whole pages. Blocks that are missed again soon still go through the page cache, so
-// data that fits there ends up there.
+// data that fits there ends up there. The latest blocks are also kept for a moment, because a
+// client that reads a key often writes it next.
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_DIRECT_READS_H_
 #define GREY_PLUGINS_STORAGE_ROCKSDB_ROCKS_DIRECT_READS_H_
 
@@ -38,13 +39,16 @@ class DirectReads {
   class Queue;
 
   // Also records this miss.
-  bool was_missed_recently(const MissedBlock& block, const ResidentPages& file);
+  bool was_missed_recently(uint64_t block_hash);
+  bool take_kept_bytes(uint64_t block_hash, MissedBlock* block);
+  void keep(uint64_t block_hash, const MissedBlock& block);
   std::unique_ptr<Queue> take_queue();
   void note_misalignment(size_t alignment);
 
   std::vector<std::atomic<uint16_t>> misses_;  // fingerprints, by hash
   std::atomic<size_t> alignment_{512};         // 0: direct reads do not work
   std::mutex mutex_;
+  std::vector<MissedBlock> kept_;  // by hash
   std::vector<std::unique_ptr<Queue>> idle_queues_;
 };
 

@@ -441,7 +441,8 @@ Status RocksEngine::switch_generation(uint32_t partition, ImportRecord record) {
   if (!status.ok()) return to_status(status);
   {
     std::lock_guard lock(mutex_);
-    partitions_[partition] = {.position = position, .exists = true};
+    partitions_[partition] = {
+        .position = position, .changed_at = db_->GetLatestSequenceNumber(), .exists = true};
     unfinished_.erase(partition);
     imported_[partition] = std::move(record);
   }

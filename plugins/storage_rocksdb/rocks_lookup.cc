@@ -4,7 +4,6 @@
 
 #include <memory>
 #include <mutex>
-#include <utility>
 
 #include "rocks_page_cache.h"
 
@@ -45,8 +44,7 @@ rocksdb::Status KeyLookup::get(rocksdb::DB* db, const rocksdb::ReadOptions& opti
 }
 
 rocksdb::Status KeyLookup::get_cached(rocksdb::DB* db, const rocksdb::Slice& key,
-                                      rocksdb::PinnableSlice* value,
-                                      std::optional<DataBlock>* stopped_at) {
+                                      rocksdb::PinnableSlice* value, LookupTrace* trace) {
   if (by_iterator_) return rocksdb::Status::Incomplete();
   const std::shared_lock lock(getting_, std::try_to_lock);
   if (!lock || by_iterator_) return rocksdb::Status::Incomplete();
@@ -56,12 +54,11 @@ rocksdb::Status KeyLookup::get_cached(rocksdb::DB* db, const rocksdb::Slice& key
   if (cautious) options.read_tier = rocksdb::kBlockCacheTier;
   rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);  // see RocksEngine::write_now()
   const NonBlockingReads reads;
-  LookupTrace trace;
   const rocksdb::Status status = db->Get(options, db->DefaultColumnFamily(), key, value);
   // For a table that is not open, RocksDB returns an empty value to say that it may hold the key.
   const bool closed_table = reads.refused().open || (cautious && status.ok() && value->empty());
   if (closed_table) cautious_gets_ = kCautiousGets;
-  if (!closed_table) *stopped_at = std::move(trace.stopped_at);
+  if (closed_table) trace->stopped_at.reset();
   const bool known = !closed_table && !reads.refused().read && (status.ok() || status.IsNotFound());
   return known ? status : rocksdb::Status::Incomplete();
 }

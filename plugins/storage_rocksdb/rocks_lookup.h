@@ -6,7 +6,6 @@
 #include <rocksdb/db.h>
 
 #include <atomic>
-#include <optional>
 
 #include "grey/common/striped_mutex.h"
 #include "point_reads/lookup_trace.h"
@@ -20,9 +19,8 @@ class KeyLookup {
   rocksdb::Status get(rocksdb::DB* db, const rocksdb::ReadOptions& options,
                       const rocksdb::Slice& key, rocksdb::PinnableSlice* value);
   // Uses only the block cache and the page cache. Incomplete if that is not enough, or on an error.
-  // Sets `stopped_at` if the next block that the lookup needs is a data block.
   rocksdb::Status get_cached(rocksdb::DB* db, const rocksdb::Slice& key,
-                             rocksdb::PinnableSlice* value, std::optional<DataBlock>* stopped_at);
+                             rocksdb::PinnableSlice* value, LookupTrace* trace);
   // Waits for the calls of DB::Get that are in progress.
   void use_iterators();
   void use_get() { by_iterator_ = false; }

@@ -47,7 +47,8 @@ struct MissedBlock {
   std::weak_ptr<const ResidentPages> file;
   uint64_t offset = 0;
   size_t size = 0;
-  std::string bytes = {};  // once it has been read past the page cache
+  std::string bytes = {};    // once it has been read past the page cache
+  bool is_repeated = false;  // it was missed a short while ago too
 };
 
 }  // namespace grey::rocks

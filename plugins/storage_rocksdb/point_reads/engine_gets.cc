@@ -30,17 +30,17 @@ Status RocksEngine::get(uint32_t partition, ByteView key, bool from_memory, Valu
   rocksdb::Status status;
   if (from_memory) {
     const uint64_t sequence = db_->GetLatestSequenceNumber();
-    std::optional<DataBlock> block;
-    status = lookup_.get_cached(db(), full, &value, &block);
+    LookupTrace trace;
+    status = lookup_.get_cached(db(), full, &value, &trace);
     if (status.IsIncomplete()) {
       latest_lookup.reset();
-      if (block) latest_lookup = {this, sequence, {std::move(full), *block}};
+      if (trace.stopped_at) latest_lookup = {this, sequence, {std::move(full), *trace.stopped_at}};
       return make_status(StatusCode::would_block);
     }
+    if (trace.has_read) layouts_->count_lookup(status.ok());
   } else {
     status = lookup_.get(db(), {}, full, &value);
   }
-  layouts_->count_lookup(status.ok());
   if (!status.ok() || quarantine_.has_ever_masked()) {
     const Status outcome = read_status(status, {full, full + '\0'});
     if (!is_current(partition, entry.position.generation)) {

@@ -152,6 +152,14 @@ TEST_F(PointReads, AWriteAfterTheFirstLookupIsSeen) {
   EXPECT_EQ(submit(1000), "new");
 }
 
+TEST_F(PointReads, ABlockThatIsReadTwiceEntersTheBlockCache) {
+  fill();
+  if (!make_cold(1000)) GTEST_SKIP() << "files are in memory";
+  for (int read = 0; read < 2; ++read) EXPECT_EQ(get(1000), value_of(1000));
+  ASSERT_TRUE(evict_tables(folder_));
+  EXPECT_FALSE(would_block(1000));
+}
+
 TEST_F(PointReads, TheLookupOfAnotherKeyIsNotResumed) {
   fill();
   if (!make_cold(1000)) GTEST_SKIP() << "files are in memory";
@@ -215,7 +223,12 @@ TEST_F(PointReads, FiltersThatDoNotFitAreLoadedOnlyWhileManyKeysAreMissing) {
   EXPECT_EQ(get(1), "none");
   EXPECT_EQ(take(rocksdb::BLOCK_CACHE_FILTER_ADD), 0U);
 
-  for (int number = 1; number < kKeys; number += 10) ASSERT_EQ(get(number), "none");
+  // Hits in the memtable do not count.
+  write(WriteKind::put, key_of(0), "hot");
+  for (int number = 1; number < kKeys; number += 10) {
+    ASSERT_EQ(get(number), "none");
+    for (int hit = 0; hit < 9; ++hit) ASSERT_EQ(get(0), "hot");
+  }
   EXPECT_GT(take(rocksdb::BLOCK_CACHE_FILTER_ADD), 0U);
 }
 

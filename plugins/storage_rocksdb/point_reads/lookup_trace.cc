@@ -23,6 +23,7 @@ class TracedTable final : public rocksdb::FSRandomAccessFileWrapper {
     if (!trace || trace->has_stopped) {
       return file_->Read(offset, size, options, result, scratch, debug);
     }
+    trace->has_read = true;
     const BlockUse use = layouts_->use_of(name_, offset);
     // RocksDB continues without a filter that it cannot read.
     if (use == BlockUse::skipped_filter) return rocksdb::IOStatus::Busy();

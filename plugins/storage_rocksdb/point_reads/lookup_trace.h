@@ -1,5 +1,5 @@
-// A file system layer that follows a lookup which must not block. It withholds the filters that
-// TableLayouts skips, and remembers the data block at which the lookup had to stop.
+// A file system layer that follows a lookup which must not block. It skips the filters that
+// TableLayouts names, and remembers the data block at which the lookup had to stop.
 //
 // RocksDB searches from the newest data to the oldest, and stops at a range tombstone. When it asks
 // for a data block, everything newer has turned out not to hold the key. An entry for the key in
@@ -38,6 +38,7 @@ class LookupTrace {
   LookupTrace(const LookupTrace&) = delete;
   LookupTrace& operator=(const LookupTrace&) = delete;
 
+  bool has_read = false;                // or tried to
   bool has_stopped = false;             // a read has failed
   std::optional<DataBlock> stopped_at;  // if the first such read was of plain data
 };

@@ -8,7 +8,7 @@
 namespace grey::rocks {
 namespace {
 
-// Skipping filters then adds at most a third to the data blocks that are read.
+// Skipping filters then adds at most a third to the reads of data blocks.
 constexpr float kMostMissingShare = 0.25;
 // Sampling keeps the threads from competing for one cache line. The interval is a prime, so that
 // it does not fall into step with a client's pattern.
@@ -45,12 +45,12 @@ void TableLayouts::choose_filters(std::vector<rocksdb::LiveFileMetaData> tables,
       last.push_back(&layout);
     } else {
       needed_bytes += layout.filter_bytes;
-      layout.is_filter_spare = false;
+      layout.may_skip_filter = false;
     }
   }
   for (Layout* layout : last) {
     needed_bytes += layout->filter_bytes;
-    layout->is_filter_spare = needed_bytes > metadata_bytes;
+    layout->may_skip_filter = needed_bytes > metadata_bytes;
   }
 }
 
@@ -63,14 +63,15 @@ void TableLayouts::count_lookup(bool found_key) {
 }
 
 BlockUse TableLayouts::use_of(const std::string& table, uint64_t offset) const {
-  const std::shared_lock lock(mutex_);
+  const std::shared_lock lock(mutex_, std::try_to_lock);  // an event loop must not wait
+  if (!lock) return BlockUse::other;
   const auto found = tables_.find(table);
   if (found == tables_.end()) return BlockUse::other;
   const Layout& layout = found->second;
   if (offset < layout.data_bytes) {
     return layout.has_range_tombstones ? BlockUse::other : BlockUse::plain_data;
   }
-  const bool is_skipped = layout.is_filter_spare &&
+  const bool is_skipped = layout.may_skip_filter &&
                           offset < layout.data_bytes + layout.filter_bytes &&
                           missing_share_.load(std::memory_order_relaxed) <= kMostMissingShare;
   return is_skipped ? BlockUse::skipped_filter : BlockUse::other;

@@ -1,8 +1,8 @@
-// Where each table has its data blocks and its filter, and which filters lookups go without.
+// Where each table has its data blocks and its filter, and which filters lookups skip.
 //
-// The last level has nine tenths of the filters. They help only lookups of missing keys, and one
-// that is not in the block cache costs the disk read that it might save. So while most lookups find
-// their keys, last-level filters are loaded only as far as they fit beside the other metadata.
+// The last level has about 90% of all filter data. A filter helps only lookups of missing keys, and
+// loading it costs a read, just like the data block that it might save. So while most lookups that
+// read a table find their keys, last-level filters are loaded only as far as they fit in the cache.
 #ifndef GREY_PLUGINS_STORAGE_ROCKSDB_POINT_READS_TABLE_LAYOUTS_H_
 #define GREY_PLUGINS_STORAGE_ROCKSDB_POINT_READS_TABLE_LAYOUTS_H_
 
@@ -26,13 +26,14 @@ enum class BlockUse : uint8_t {
   skipped_filter,  // not worth a read
 };
 
-// Any thread. RocksDB tells it about new and deleted tables.
+// Thread-safe. RocksDB reports new and deleted tables to it.
 class TableLayouts final : public rocksdb::EventListener {
  public:
   void add(const std::string& path, const rocksdb::TableProperties& properties);
   // `metadata_bytes` is the part of the block cache that indexes and filters may fill.
   void choose_filters(std::vector<rocksdb::LiveFileMetaData> tables, int last_level,
                       uint64_t metadata_bytes);
+  // For each lookup that needed more than the block cache.
   void count_lookup(bool found_key);
 
   // `table` is a file name without a directory.
@@ -50,7 +51,7 @@ class TableLayouts final : public rocksdb::EventListener {
     uint64_t filter_bytes = 0;
     uint64_t index_bytes = 0;
     bool has_range_tombstones = false;
-    bool is_filter_spare = false;
+    bool may_skip_filter = false;
   };
 
   mutable StripedMutex mutex_;
