@@ -58,9 +58,13 @@ std::string write_small_file(const std::string& folder, const std::string& name,
   ::close(fd);
   if (!error.empty()) return error;
   if (::rename(temporary.c_str(), path.c_str()) != 0) return error_of(path, "be replaced");
-  const int directory = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (directory < 0) return error_of(folder, "be opened");
-  if (::fsync(directory) != 0) error = error_of(folder, "be synced");
+  return sync_directory(folder);
+}
+
+std::string sync_directory(const std::string& path) {
+  const int directory = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (directory < 0) return error_of(path, "be opened");
+  std::string error = ::fsync(directory) == 0 ? "" : error_of(path, "be synced");
   ::close(directory);
   return error;
 }

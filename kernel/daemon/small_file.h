@@ -25,6 +25,9 @@ SmallFile read_small_file(const std::string& path, size_t limit);
 std::string write_small_file(const std::string& folder, const std::string& name,
                              std::string_view content, mode_t mode = kSmallFileMode);
 
+// Makes the directory's entries durable. Returns an error message, or "".
+std::string sync_directory(const std::string& path);
+
 }  // namespace greyd
 
 #endif  // GREY_KERNEL_DAEMON_SMALL_FILE_H_

@@ -172,6 +172,15 @@ bool fill(const OfflineJob& job, const ConfigValues& arguments, DataDir& data_di
   return result == 0 && problem.empty();
 }
 
+// DataDir::hold() reports a directory that is missing. A parent may be unreadable, and so unsynced.
+void create_synced_directories(const fs::path& path) {
+  fs::path level;
+  for (const fs::path& name : path) {
+    std::error_code fault;
+    if (fs::create_directory(level /= name, fault)) (void)sync_directory(level / "..");
+  }
+}
+
 // The file that says it is half restored holds what FORMAT is to hold: its new name makes the
 // directory whole in one step.
 std::string complete(const DataDir& data_dir, const StoredIdentity& identity) {
@@ -180,7 +189,10 @@ std::string complete(const DataDir& data_dir, const StoredIdentity& identity) {
   if (!error.empty()) return error;
   std::error_code fault;
   fs::rename(path + "/" + kHalfRestoredName, path + "/" + kFormatName, fault);
-  return fault ? path + "/" + kFormatName + " cannot be written: " + fault.message() : "";
+  if (fault) return path + "/" + kFormatName + " cannot be written: " + fault.message();
+  error = sync_directory(path);
+  if (!error.empty()) fs::rename(path + "/" + kFormatName, path + "/" + kHalfRestoredName, fault);
+  return error;
 }
 
 }  // namespace
@@ -197,8 +209,7 @@ int restore_backup(const OfflineJob& job) {
     return job.report.end(kOfflineNotDone, problem.message + "; nothing was restored");
   }
   const std::string& path = job.config.node.data_dir;
-  std::error_code fault;
-  fs::create_directories(path, fault);
+  create_synced_directories(path);
   std::string error;
   const std::unique_ptr<DataDir> data_dir = DataDir::hold(path, &error);
   if (!data_dir) return job.report.end(kOfflineNotDone, error);

@@ -114,6 +114,8 @@ CLUSTERS = [
                     *(f"{engine}.test_{case}" for engine in ("EncryptedRocksDb", "Lmdb")
                       for case in ("split", "restore", "first_start_after_a_restore"))),
              ["build-tests"]),
+    Campaign("splits-and-restores-power-cuts", 20,
+             python("faults/power_cuts_test.py", "EncryptedRocksDb", "Lmdb", "MixedEngines"), ["build-tests"]),
     *parts("overload", python("overload/overload_test.py", *(f"--long --part {k}/4" for k in range(1, 5))), 1,
            minutes=20),
     # Both engines at once, however many cores there are: each takes 50 minutes.

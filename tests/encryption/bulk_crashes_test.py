@@ -79,8 +79,10 @@ class Steps:
 
         def restore(step):
             shutil.rmtree(self.node.data_dir)
+            self.before_operation()
             self.arm(step)
             has_succeeded = self.restore(backup)
+            self.after_kill()
             self.arm(0)
             if Path(self.node.data_dir, "FORMAT.restoring").exists():
                 self.assertFalse(has_succeeded)

@@ -57,6 +57,12 @@ class CrashSweep(EncryptionTest):
 
         wait_until(ended, PATIENCE_S, "a crash or the end of the operation")
 
+    def before_operation(self):
+        """For a subclass that cuts the power: what the test has written must survive that."""
+
+    def after_kill(self):
+        """For a subclass that cuts the power."""
+
     def crashes(self):
         return re.findall(r"crash point: (\w+) .*/(.*)", self.node.log())
 
@@ -74,8 +80,10 @@ class CrashSweep(EncryptionTest):
             cluster.key, cluster.written = key, dict(written)
             cluster.set_keys(key)
             self.arm(0)
+            self.before_operation()
             operation(step)
             self.assertEqual(node.kill(), -signal.SIGKILL)
+            self.after_kill()
             self.arm(0)
             if not Settings.sample:
                 node.greyctl(None, "fsck")

@@ -37,4 +37,5 @@ grey_add_fault_test(faults_disk_full_lmdb disk_full_test.py LABELS rotating SLOT
 grey_add_fault_test(faults_disk_full_answers disk_full_test.py SLOTS 2 ARGS Answers)
 grey_add_fault_test(faults_disk_reclaim disk_reclaim_test.py ARGS OneNode OneNodeLmdb)
 grey_add_fault_test(faults_restore_space restore_space_test.py)
+grey_add_fault_test(faults_power_cuts power_cuts_test.py LABELS rotating NEEDS crash_points ARGS --sample)
 grey_add_fault_test(faults_journal_disk journal_disk_test.py SLOTS 2)
