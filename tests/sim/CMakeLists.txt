@@ -29,7 +29,7 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   keyspace/keyspace_workload.cc keyspace/keyspace_restorer.cc keyspace/history_checker.cc combined/upgrade_operator.cc
   keyspace/keyspace_candidate.cc keyspace/keyspace_lister.cc keyspace/lease_limit_client.cc keyspace/range_deleter.cc
   focused_faults.cc encryption/disk_search.cc encryption/encryption_operator.cc
-  rebuild/rebuild_checker.cc rebuild/rebuild_script.cc)
+  rebuild/rebuild_checker.cc rebuild/rebuild_script.cc restore/restored_keys.cc)
 target_link_libraries(greysim_parts PUBLIC greysim_checkers service_kv_objects greyd_peers grey::testkit_sim grey_credentials_testing
   PRIVATE grey::cipher grey_commit greyd_levels greyd_plugin greyctl_chain)
 set_source_files_properties(sim_tls.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # configures OpenSSL's headers
@@ -246,6 +246,14 @@ grey_add_combined_mutant_test(lock_ignores_creation_order "out of turn" --seeds 
 grey_add_sim_test(sim_smoke_steps greysim --seeds 1057..1064 --nodes both --target kv --clients combined
   --require-mark "sim: keyspace: steps:")
 grey_test_needs(sim_smoke_steps api_resp)
+
+# Only seeds above 4000 start from a backup.
+grey_add_combined_mutant_test(restored_gets_are_provisional "a restored key is wrong" --seeds 4006..4200)
+grey_add_combined_mutant_test(restored_views_are_provisional "a restored key is wrong" --seeds 4006..4200
+  --splits always --expect "a fork differs" --expect "a restore point")
+grey_add_sim_test(sim_smoke_restored greysim --seeds 4006..4009 --nodes both --target kv --clients combined
+  --require-mark "sim: restore: a restored key")
+grey_test_needs(sim_smoke_restored api_resp)
 
 # The arguments after `clients` are the violations that count as finding the bug.
 function(grey_add_split_mutant_test name first_seed clients)

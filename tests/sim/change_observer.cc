@@ -7,9 +7,11 @@
 #include "grey/common/keyspace_names.h"
 #include "grey/glue/mark.h"
 #include "layout/slots.h"
+#include "restore/restored_keys.h"
 #include "shard/key_claims.h"
 #include "shard/revision.h"
 #include "shard/txn_steps.h"
+#include "sim_variety.h"
 
 namespace grey::sim {
 
@@ -59,7 +61,8 @@ uint64_t ChangeObserver::watched_since(const std::string& key) const {
 }
 
 bool ChangeObserver::was_recovered(uint32_t group) const {
-  return replay_of(group) && replay_of(group)->revision() >= kv::kRevisionsPerEpoch;
+  return !starts_restored(cluster_->options()) && replay_of(group) &&
+         replay_of(group)->revision() >= kv::kRevisionsPerEpoch;
 }
 
 bool ChangeObserver::was_refused(uint32_t group, uint64_t index) const {
@@ -108,8 +111,20 @@ void ChangeObserver::end_data_loss() {
 
 ChangeObserver::Shard& ChangeObserver::shard_for(uint32_t group, const CommittedEntry& entry) {
   if (const auto found = shards_.find(group); found != shards_.end()) return found->second;
+  EnginePartition first;
   auto forked = entry.index > kv::kForkIndex ? splits_.forked_records(group) : std::nullopt;
-  return shards_.try_emplace(group, group > kShards, std::move(forked)).first->second;
+  if (forked) {
+    first = {std::make_shared<EnginePartition::Records>(std::move(*forked)), kv::kForkIndex,
+             kv::kBeginTerm, 0, ""};
+  } else if (group <= kShards && starts_restored(cluster_->options())) {
+    first = restored_partition(group, entry.index - 1);
+    for (const auto& [key, bytes] : *first.records) {
+      const KeyRecord record = key_record_of(view_of(bytes)).value_or(KeyRecord{});
+      log_.append({{KvEventType::put, key.substr(1), record.revision, record.value}, group - 1});
+      if (on_update) on_update({key.substr(1), std::nullopt, record}, false);
+    }
+  }
+  return shards_.try_emplace(group, group > kShards, std::move(first)).first->second;
 }
 
 void ChangeObserver::applying(uint32_t shard, const CommittedEntry& entry) {

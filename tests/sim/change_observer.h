@@ -59,8 +59,7 @@ class ChangeObserver {
   };
 
   struct Shard {
-    Shard(bool is_child, std::optional<EnginePartition::Records> forked)
-        : replay(is_child, std::move(forked)) {}
+    Shard(bool is_child, EnginePartition first) : replay(is_child, std::move(first)) {}
     ShardReplay replay;
     SweepChecker sweeps;
     std::set<uint64_t> refused;  // indexes

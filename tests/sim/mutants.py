@@ -229,6 +229,11 @@ SERVICE_MUTANTS = {
         "OLD StorageView* later = nullptr;"
         " if (BUG && shared_->storage->open_view(parent_->group_number(), &later).ok())"
         " source_.state.view = Ref<StorageView>::adopt(later);"),
+    # Snapshots, splits and backups read through views.
+    "restored_views_are_provisional": (
+        "backup/restoring/restored_storage.cc", "status.ok() && revision != 0", "!BUG && OLD"),
+    "restored_gets_are_provisional": (
+        "backup/restoring/restored_storage.cc", "may_be_restored ? &restored : sink", "BUG ? sink : OLD"),
     "split_forgets_sessions": (
         "shard/inheritance.cc", "kind == kinds.session || kind == kinds.session_names", "(!BUG && (OLD))"),
     # A write for a child overtakes those that still wait at the parent.

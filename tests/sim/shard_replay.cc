@@ -126,22 +126,19 @@ class ShardReplay::Replica final : private kv::MachineObserver, private Completi
   EntryEffect effect_;
 };
 
-ShardReplay::ShardReplay(bool is_child, std::optional<EnginePartition::Records> forked)
-    : is_child_(is_child), forked_(std::move(forked)) {
+ShardReplay::ShardReplay(bool is_child, EnginePartition first)
+    : is_child_(is_child), first_(std::move(first)) {
   restart();
 }
 
-// A fork takes the place of the first entry.
 void ShardReplay::restart() {
-  static_assert(kv::kForkIndex == 1);
-  EnginePartition first;
   entries_.clear();
-  if (forked_) {
-    first = {std::make_shared<EnginePartition::Records>(*forked_), kv::kForkIndex, kv::kBeginTerm,
-             0, ""};
-    entries_.push_back({kv::kBeginTerm, 0, {}});
-  }
-  replica_ = std::make_unique<Replica>(is_child_, std::move(first));
+  replica_ = std::make_unique<Replica>(is_child_, first_);
+}
+
+uint64_t ShardReplay::term_at(uint64_t index) const {
+  const uint64_t before = first_.applied_index;
+  return index <= before ? first_.applied_term : entries_[index - before - 1].term;
 }
 
 ShardReplay::~ShardReplay() = default;
@@ -156,10 +153,10 @@ EntryEffect ShardReplay::append(Entry entry) {
 }
 
 void ShardReplay::rewind(uint64_t index) {
-  if (index == kv::kForkIndex) forked_.reset();
+  if (index == kv::kForkIndex) first_ = {};
   std::vector<Entry> kept = std::exchange(entries_, {});
   restart();
-  while (last_index() + 1 < index) append(std::move(kept[last_index()]));
+  while (last_index() + 1 < index) append(std::move(kept[entries_.size()]));
 }
 
 uint64_t ShardReplay::revision() const {

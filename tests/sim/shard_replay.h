@@ -47,8 +47,8 @@ struct EntryEffect {
 // It keeps a watch history like any replica, but never reads it.
 class ShardReplay {
  public:
-  // A child that is `forked` starts with those records, at the position of a fork.
-  explicit ShardReplay(bool is_child, std::optional<EnginePartition::Records> forked = {});
+  // A shard that is forked or restored starts with `first`, which replaces its first entries.
+  explicit ShardReplay(bool is_child, EnginePartition first = {});
   ~ShardReplay();
 
   // `entry` follows the last one.
@@ -56,8 +56,8 @@ class ShardReplay {
   // Undoes the entries from `index` on. At 1, it also undoes a fork.
   void rewind(uint64_t index);
 
-  uint64_t last_index() const { return entries_.size(); }
-  uint64_t term_at(uint64_t index) const { return index == 0 ? 0 : entries_[index - 1].term; }
+  uint64_t last_index() const { return first_.applied_index + entries_.size(); }
+  uint64_t term_at(uint64_t index) const;
   uint64_t time() const;
   uint64_t revision() const;
   bool is_sealed() const { return txns().split.handover.phase == kv::HandoverPhase::sealed; }
@@ -82,7 +82,7 @@ class ShardReplay {
   void restart();
 
   const bool is_child_;
-  std::optional<EnginePartition::Records> forked_;
+  EnginePartition first_;
   std::unique_ptr<Replica> replica_;
   std::vector<Entry> entries_;
 };

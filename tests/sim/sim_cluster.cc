@@ -9,6 +9,7 @@
 #include "grey/glue/mark.h"
 #include "layout/split_record.h"
 #include "levels.h"
+#include "restore/restored_keys.h"
 #include "sim_variety.h"
 
 namespace grey::sim {
@@ -106,6 +107,10 @@ void SimCluster::boot(uint32_t number, const Judges& judges) {
   daemons_[number - 1] =
       new SimDaemon(process, plugins_, options_, judges, &register_disks_[number - 1],
                     &engine_disks_[number], tls_.get(), bootstrap_peers(number));
+  const bool restores = starts_restored(options_) && starts(number) == 1 && number <= founders();
+  if (restores && !restore_founder(process, &engine_disks_[number].flushed)) {
+    fail(machine.name() + " cannot be restored");
+  }
   process->on_shutdown = [this, number](const std::string& reason) {
     if (!disk_has_failed(number)) fail(node(number).name() + " gave up: " + reason);
   };

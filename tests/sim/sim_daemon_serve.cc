@@ -2,6 +2,7 @@
 
 #include "grey/glue/plugin.h"
 #include "grey/kv_txn.h"
+#include "restore/restored_keys.h"
 #include "shard/shard_clock.h"
 #include "shard/value_record.h"
 #include "sim_daemon.h"
@@ -218,7 +219,10 @@ class Hashing final : public ScanDone {
       // Leases, their key index and their count.
       const bool leased = !is_data && items[i].key.data[1] >> 4 == 5;
       expires = expires || timed || leased || kv::decode_timer_key(items[i].key, &timer);
-      hash = (hash * 31 + hash_of(items[i].key)) * 31 + hash_of(items[i].value);
+      // Only replicas that were built from a snapshot store the real revision of such a key.
+      const bool is_restored = text_of(items[i].key).substr(1).starts_with(kRestoredKeysPrefix);
+      const ByteView content = is_data && is_restored ? record.value : items[i].value;
+      hash = (hash * 31 + hash_of(items[i].key)) * 31 + hash_of(content);
     }
     done_(hash, expires);
     delete this;

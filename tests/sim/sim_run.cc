@@ -16,6 +16,7 @@
 #include "pipeline_client.h"
 #include "rebuild/rebuild_script.h"
 #include "recovery_operator.h"
+#include "restore/restored_keys.h"
 #include "rolling_restart.h"
 #include "run_report.h"
 #include "sim_client.h"
@@ -94,6 +95,7 @@ class Run {
       watches_ = std::make_unique<WatchClients>(&cluster_, truth_.get());
     if (splits_shards(options))
       splits_ = std::make_unique<SplitOperator>(&cluster_, &kv_->pipelines);
+    if (starts_restored(options)) restored_.emplace(&cluster_);
     if (options.membership) membership_ = std::make_unique<MembershipChecker>(&cluster_);
     if (rebuilds_members(options)) {
       rebuilds_.emplace(&cluster_, [this](uint64_t until_ns, const auto& done) {
@@ -169,6 +171,7 @@ class Run {
       cluster_.node(number).disk().faults().slow_factor = first_slowness(options_.seed, number);
       cluster_.start(number);
     }
+    if (restored_) restored_->disturb_bootstrap();
     std::string verdict = advance(kFormNs / 2, formed);
     for (uint32_t number = 1; number <= cluster_.size(); ++number) {
       cluster_.node(number).disk().faults().slow_factor = 1;
@@ -246,6 +249,7 @@ class Run {
     std::string verdict = rebuilds_ ? rebuilds_->count_down() : "";
     if (!verdict.empty()) return verdict;
     watches_->start();
+    if (restored_) restored_->start();
     const bool transacts = combines(options_, Feature::transactions);
     if (transacts) txns_->start();
     if (!rebuilds_) watches_->plan_outage(length_ns);
@@ -267,6 +271,7 @@ class Run {
     });
     watches_->stop();
     txns_->stop();
+    if (restored_) restored_->stop();
     if (verdict.empty() && transacts) verdict = audit_transactions();
     if (verdict.empty()) verdict = await([this] { return watches_->wind_up(); });
     if (verdict.empty()) verdict = settle();
@@ -487,6 +492,7 @@ class Run {
   Nemesis nemesis_;
   std::optional<RollingRestart> rolling_;
   std::optional<RebuildScript> rebuilds_;
+  std::optional<RestoredKeys> restored_;
   std::unique_ptr<KvActors> kv_;  // null for other targets
   std::unique_ptr<ChangeObserver> truth_;  // null without watch clients and splits
   std::unique_ptr<SplitOperator> splits_;  // see splits_shards()

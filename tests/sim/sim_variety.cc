@@ -116,6 +116,13 @@ bool upgrades(const SimOptions& options) {
          options.focus != TxnFocus::rebuilds && has(options.seed, 63, 30);
 }
 
+// The checkers recognize a recovery by its high revisions, which a restored cluster has too.
+bool starts_restored(const SimOptions& options) {
+  return options.clients == Clients::combined && options.seed > 4000 && truncates_logs(options) &&
+         options.storage.empty() && !options.consensus &&
+         scenario_of(options) != Scenario::recovery && has(~options.seed, 3, 40);
+}
+
 bool rebuilds_members(const SimOptions& options) {
   if (options.target != Target::kv || options.clients != Clients::combined || options.nodes != 5 ||
       options.consensus || options.membership || scenario_of(options) != Scenario::fixed) {

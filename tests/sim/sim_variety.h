@@ -47,6 +47,8 @@ enum class Feature { redis, transactions, tokens, quotas, backups, retries, keys
 bool combines(const SimOptions& options, Feature feature);
 // Whether a `combined` cluster is bootstrapped at the previous feature level, and then upgraded.
 bool upgrades(const SimOptions& options);
+// Whether a `combined` cluster is bootstrapped from a backup; see restore/restored_keys.h.
+bool starts_restored(const SimOptions& options);
 // Whether a `combined` run begins with members that stay down; see rebuild/rebuild_script.h.
 bool rebuilds_members(const SimOptions& options);
 enum class RebuildStory : uint8_t { two_in_turn, early_return, full_disks, lost_zone, lost_quorum };
