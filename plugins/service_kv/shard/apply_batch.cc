@@ -52,28 +52,24 @@ struct ApplyBatch::Fetch final : ValueDone {
 
 // Likewise.
 struct ApplyBatch::PageFetch final : ScanDone {
-  PageFetch(ApplyBatch* owner, ScanSpan what)
-      : batch(owner), generation(owner->generation_), span(std::move(what)) {}
+  using Receiver = void (ApplyBatch::*)(PageFetch*, Status, std::span<const ScanItem>, bool);
+
+  PageFetch(ApplyBatch* owner, ScanSpan what, Receiver its_receiver)
+      : batch(owner),
+        generation(owner->generation_),
+        span(std::move(what)),
+        receiver(its_receiver) {}
   void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
     const std::unique_ptr<PageFetch> self(this);
-    batch->page_fetched(this, status, {items, count}, more);
+    --batch->fetching_;
+    if (!batch->engine_->end() || batch->wait_ != Wait::reads) return;
+    if (generation != batch->generation_) return batch->continue_reads();
+    (batch->*receiver)(this, status, {items, count}, more);
   }
   ApplyBatch* batch;
   const uint64_t generation;
   ScanSpan span;
-};
-
-// Likewise.
-struct ApplyBatch::NeighbourFetch final : ScanDone {
-  NeighbourFetch(ApplyBatch* owner, ScanSpan what)
-      : batch(owner), generation(owner->generation_), span(std::move(what)) {}
-  void page(Status status, const ScanItem* items, uint32_t count, bool more) noexcept override {
-    const std::unique_ptr<NeighbourFetch> self(this);
-    batch->neighbours_fetched(generation, status, {items, count}, more);
-  }
-  ApplyBatch* batch;
-  const uint64_t generation;
-  const ScanSpan span;
+  const Receiver receiver;
 };
 
 ApplyBatch::ApplyBatch(EngineCalls* engine, BatchOwner* owner)
@@ -173,11 +169,8 @@ void ApplyBatch::fetch() {
   wait_ = Wait::reads;
   if (neighbours_ == Neighbours::expected && !wanted_.empty()) return scan_neighbours();
   if (wanted_page_) {
-    auto* page = new PageFetch(this, *std::exchange(wanted_page_, std::nullopt));
-    const ScanRequest request = scan_request_of(engine_->partition(), page->span);
-    ++fetching_;
-    engine_->begin();
-    engine_->storage()->submit_scan(engine_->loop(), &request, page);
+    submit(
+        new PageFetch(this, *std::exchange(wanted_page_, std::nullopt), &ApplyBatch::page_fetched));
   }
   while (!wanted_.empty() && fetching_ < kFetchesAtATime) {
     auto* next = new Fetch(this, std::move(wanted_.back()));
@@ -191,6 +184,13 @@ void ApplyBatch::submit(Fetch* fetch) {
   engine_->begin();
   engine_->storage()->submit_get(engine_->loop(), engine_->partition(), view_of(fetch->lookup.key),
                                  fetch);
+}
+
+void ApplyBatch::submit(PageFetch* fetch) {
+  const ScanRequest request = scan_request_of(engine_->partition(), fetch->span);
+  ++fetching_;
+  engine_->begin();
+  engine_->storage()->submit_scan(engine_->loop(), &request, fetch);
 }
 
 bool ApplyBatch::prefetch(std::string key, MachineObserver* slots) {
@@ -248,9 +248,6 @@ void ApplyBatch::fetched(Fetch* fetch, Status status, ByteView value) {
 
 void ApplyBatch::page_fetched(PageFetch* fetch, Status status, std::span<const ScanItem> items,
                               bool more) {
-  --fetching_;
-  if (!engine_->end() || wait_ != Wait::reads) return;
-  if (fetch->generation != generation_) return continue_reads();
   if (status.code == StatusCode::busy) {
     wanted_page_ = std::move(fetch->span);
     return retry_->arm(engine_->loop()->now_ns() + kEngineBusyRetryNs);
@@ -267,21 +264,14 @@ void ApplyBatch::scan_neighbours() {
   neighbours_ = Neighbours::scanned;
   std::ranges::sort(wanted_, {}, &Lookup::key);
   const auto limit = static_cast<uint32_t>(2 * wanted_.size());
-  auto* scan = new NeighbourFetch(
-      this, {wanted_.front().key, wanted_.back().key + '\0', limit, kPrefetchedHeadBytes});
-  const ScanRequest request = scan_request_of(engine_->partition(), scan->span);
-  ++fetching_;
-  engine_->begin();
+  ScanSpan span{wanted_.front().key, wanted_.back().key + '\0', limit, kPrefetchedHeadBytes};
   unscanned_ = std::exchange(wanted_, {});
-  engine_->storage()->submit_scan(engine_->loop(), &request, scan);
+  submit(new PageFetch(this, std::move(span), &ApplyBatch::neighbours_fetched));
 }
 
 // Gets read whatever the scan has not reached or has cut off, and report its errors.
-void ApplyBatch::neighbours_fetched(uint64_t generation, Status status,
+void ApplyBatch::neighbours_fetched(PageFetch* /*fetch*/, Status status,
                                     std::span<const ScanItem> items, bool more) {
-  --fetching_;
-  if (!engine_->end() || wait_ != Wait::reads) return;
-  if (generation != generation_) return continue_reads();
   auto item = items.begin();
   for (Lookup& lookup : std::exchange(unscanned_, {})) {
     while (status.ok() && item != items.end() && text_of(item->key) < lookup.key) ++item;

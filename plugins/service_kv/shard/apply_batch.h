@@ -130,16 +130,16 @@ class ApplyBatch final : private Task, private Completion {
   struct Fetch;
   enum class Neighbours { none, expected, scanned };
   struct PageFetch;
-  struct NeighbourFetch;
 
   void fetched(Fetch* fetch, Status status, ByteView value);
   void page_fetched(PageFetch* fetch, Status status, std::span<const ScanItem> items, bool more);
   void scan_neighbours();
-  void neighbours_fetched(uint64_t generation, Status status, std::span<const ScanItem> items,
+  void neighbours_fetched(PageFetch* fetch, Status status, std::span<const ScanItem> items,
                           bool more);
   void continue_reads();
   void keep_fetched(Lookup lookup, bool exists, ByteView value);
   void submit(Fetch* fetch);
+  void submit(PageFetch* fetch);
   bool find_prefetched(Lookup* out) const;
   Status read_engine(Lookup* out);
   void remember_head(const Lookup& lookup);
