@@ -48,6 +48,8 @@ struct Options {
   double rate = 0;   // requests per second of the open loop; 0: closed loop
   std::string key_prefix = "bench/k";
   bool ascending_keys = false;  // keys sort like their indexes, instead of being scattered
+  bool misses_keys = false;     // requests are for keys between the loaded ones; 404 is a success
+  bool is_conditional = false;  // a put requires that its key exists
   uint64_t keys = 100000;
   uint64_t value_size = 256;
   uint32_t shards = 32;  // the cluster's, for Operation::kTxn

@@ -84,6 +84,7 @@ void Workload::append_to(const Request& request, const Endpoint& endpoint, std::
   const bool erases = options_.operation == Operation::kErase;
   out->append(request.is_put ? "PUT" : erases ? "DELETE" : "GET").append(" /v1/kv/");
   append_key(request.key_index, options_.ascending_keys, options_.key_prefix, out);
+  if (options_.misses_keys) out->back() = 'x';
   if (!request.is_put && options_.operation == Operation::kStaleGet) {
     out->append("?consistency=stale");
   }
@@ -92,6 +93,7 @@ void Workload::append_to(const Request& request, const Endpoint& endpoint, std::
     out->append("\r\n\r\n");
     return;
   }
+  if (options_.is_conditional) out->append("\r\nIf-Match: *");
   out->append("\r\nContent-Length: ").append(std::to_string(options_.value_size));
   out->append("\r\n\r\n").append(random_value());
 }
@@ -129,7 +131,7 @@ void Workload::append_transaction(uint64_t key_index, const Endpoint& endpoint, 
 
 Workload::Verdict Workload::judge(const Request& request, int status, uint64_t body_size) const {
   const bool erases = options_.operation == Operation::kErase;
-  if (erases && status == 404) return Verdict::kSuccess;
+  if ((erases || options_.misses_keys) && status == 404) return Verdict::kSuccess;
   if (status < 200 || status > 299) return Verdict::kFailed;
   if (options_.operation == Operation::kTxn) return Verdict::kSuccess;
   if (options_.operation == Operation::kList) {

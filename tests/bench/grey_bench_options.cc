@@ -108,6 +108,10 @@ ParsedOptions parse_options(int argc, char** argv) {
       tls = true;
     } else if (name == "--ascending") {
       options.ascending_keys = true;
+    } else if (name == "--missing") {
+      options.misses_keys = true;
+    } else if (name == "--conditional") {
+      options.is_conditional = true;
     } else if (name == "--json") {
       parsed.json = true;
     } else if (name == "--no-drain") {
@@ -163,6 +167,8 @@ const char* usage_text() {
   --threads N         client threads (1)
   --keys N            key space (100000)
   --ascending         keys are consecutive numbers, so that a load writes them in order
+  --missing           gets are for keys that sort between the loaded ones, and do not exist
+  --conditional       puts require that their keys exist
   --value-size N      bytes of a value (256)
   --seconds S         measured time (10)
   --warmup S          time before it (1)
