@@ -50,6 +50,9 @@ bool restore_founder(testkit::SimProcess* process, EnginePartitions* engine) {
     partition.label = kv::kRestoreLabel;
     partition.generation = 2;
   }
+  // Below level 6, the first start rewrites the records instead of keeping them.
+  Identity& identity = process->node()->identity();
+  identity.level = identity.highest_level;
   return kv::save_restored_file(host->files(), file).ok();
 }
 
