@@ -10,8 +10,6 @@ namespace {
 // A write stops waiting this long before its deadline, so that a forwarding node gets a definite
 // refusal instead of a timeout.
 constexpr uint64_t kRefusalMarginNs = 250'000'000;
-// Waiting behind fewer transactions costs less than the retries that lead to a combiner.
-constexpr uint32_t kLongLockQueue = 3;
 
 std::unique_ptr<WriteClaims> write_claims_of(const Operation& operation) {
   auto claims = std::make_unique<WriteClaims>();
@@ -70,10 +68,9 @@ LockAdmission LockQueue::check(const WriteClaims& claims, const TxnTable& table)
     proposed_.for_each_conflict(key, yield_to);
     if (!claims.takes_locks) continue;
     // Otherwise overlapping shared locks could starve a writer.
-    uint32_t queued = 0;
     waiting_.for_each_conflict(key, [&](const WriteClaims& waiter) {
       if (!waiter.is_older_than(claims)) return;
-      if (claims.is_combinable && waiter.takes_locks && ++queued >= kLongLockQueue) {
+      if (claims.is_combinable && waiter.takes_locks) {
         admission = LockAdmission::refuse;
       } else if (claims.is_batch && !waiter.takes_locks && !is_blocked(waiter, table)) {
         admission = std::max(admission, LockAdmission::wait);  // the waiter is about to pass

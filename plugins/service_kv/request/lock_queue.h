@@ -5,8 +5,8 @@
 // transactions and is refused by older ones (wait-die), so there is no deadlock, and a
 // transaction that keeps its age over its attempts is eventually the oldest.
 //
-// A transaction that could share a commit is also refused by a batch or a long queue, so that it
-// turns to a combiner.
+// A transaction that could share a commit is also refused by a batch or a queue, so that it turns
+// to a combiner.
 #ifndef GREY_SERVICE_KV_LOCK_QUEUE_H_
 #define GREY_SERVICE_KV_LOCK_QUEUE_H_
 

@@ -83,11 +83,9 @@ TEST_F(LockQueueTest, ReadersDoNotStarveAWriteWhichIsRefusedBeforeItsDeadline) {
   EXPECT_EQ(admit(prepare(8, TxnVerb::get, true)), LockAdmission::proceed);
 }
 
-TEST_F(LockQueueTest, ACombinableTransactionJoinsOnlyAShortQueue) {
-  hold(3, true);
-  for (const uint64_t age : {4U, 5U, 6U}) {
-    EXPECT_EQ(admit(prepare(age, TxnVerb::put, false, PartRole::combinable)), LockAdmission::wait);
-  }
+TEST_F(LockQueueTest, ACombinableTransactionJoinsNoQueue) {
+  hold(5, true);
+  EXPECT_EQ(admit(prepare(6, TxnVerb::put, false, PartRole::combinable)), LockAdmission::wait);
   EXPECT_EQ(admit(prepare(7, TxnVerb::put, false, PartRole::combinable)), LockAdmission::refuse);
   EXPECT_EQ(admit(prepare(8, TxnVerb::put, false)), LockAdmission::wait);
 }
