@@ -11,6 +11,8 @@ sys.path.append(str(TESTS / "sanitizers"))
 from groups import GROUPS  # noqa: E402
 
 ENGINES = ("rocksdb", "lmdb")
+CRASH_SWEEPS = [f"{engine}.test_{case}" for engine in ("EncryptedRocksDb", "Lmdb")
+                for case in ("split", "restore", "first_start_after_a_restore")]
 FUZZ_TARGETS = sorted(path.name.removesuffix("_fuzz.cc") for path in TESTS.glob("fuzz/*_fuzz.cc"))
 # The commit of each release, and the directory in which its preset "package" builds.
 RELEASES = {"0.1.0": ("c485336", "package"), "0.2.0": ("bde5898d", "package"),
@@ -109,13 +111,11 @@ CLUSTERS = [
       for engine in ENGINES for name, case in (("healthy", "without_faults"), ("kills", "with_kills"))),
     Campaign("splits-upgrade", 3, with_release("0.4.0", python("splits/upgrade_test.py")),
              ["build-product", "build-0.4.0"]),
-    Campaign("splits-and-restores-kills", 25,
-             python("encryption/bulk_crashes_test.py",
-                    *(f"{engine}.test_{case}" for engine in ("EncryptedRocksDb", "Lmdb")
-                      for case in ("split", "restore", "first_start_after_a_restore"))),
+    Campaign("splits-and-restores-kills", 25, python("encryption/bulk_crashes_test.py", *CRASH_SWEEPS),
              ["build-tests"]),
-    Campaign("splits-and-restores-power-cuts", 20,
-             python("faults/power_cuts_test.py", "EncryptedRocksDb", "Lmdb", "MixedEngines"), ["build-tests"]),
+    Campaign("splits-and-restores-power-cuts", 30,
+             python("faults/power_cuts_test.py", *CRASH_SWEEPS, "MixedEngines.test_steps_of_encrypted_rocksdb",
+                    "MixedEngines.test_steps_of_lmdb"), ["build-tests"]),
     *parts("overload", python("overload/overload_test.py", *(f"--long --part {k}/4" for k in range(1, 5))), 1,
            minutes=20),
     # Both engines at once, however many cores there are: each takes 50 minutes.

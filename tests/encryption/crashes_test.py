@@ -33,6 +33,8 @@ class CrashPoints(Loopback):
 
 
 class CrashSweep(EncryptionTest):
+    runs_fsck = False  # also with --sample
+
     def prepare(self, encrypted, engine="rocksdb"):
         """Saves a data directory with some writes in tables, and others only in the log."""
         self.points, self.markers = CrashPoints(), Markers()
@@ -85,7 +87,7 @@ class CrashSweep(EncryptionTest):
             self.assertEqual(node.kill(), -signal.SIGKILL)
             self.after_kill()
             self.arm(0)
-            if not Settings.sample:
+            if self.runs_fsck or not Settings.sample:
                 node.greyctl(None, "fsck")
             cluster.restart(node)
             check()

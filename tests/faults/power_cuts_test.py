@@ -91,6 +91,11 @@ class Lmdb(OnDisk, Steps, CrashSweep):
     engine = "lmdb"
     sample_stride = 6
 
+    def test_split(self):
+        """Every step, because after one of them a new shard has data and no log, which fsck must accept."""
+        self.stride, self.runs_fsck = 1, True
+        super().test_split()
+
 
 class OneNodesCrashPoints(CrashPoints):
     paths = EXCEPT_LOG_SEGMENTS
@@ -117,7 +122,12 @@ class MixedEngines(OnDisk, EncryptionTest):
 
     def split_phases(self):
         jobs = self.cluster.nodes[2].document("/v1/cluster/jobs")["jobs"]
-        return {job["id"]: job["phase"] for job in jobs if job["kind"] == "split"}
+        return {job["subject"]: job["phase"] for job in jobs if job["kind"] == "split"}
+
+    def start_split(self, shard):
+        """Returns whether it has a job. The request fails if the crash comes first."""
+        return (f"shard {shard}" in self.split_phases()
+                or self.cluster.nodes[2].call(None, "POST", "/v1/cluster/split", {"shard": shard}).status < 300)
 
     def is_split(self, shards):
         return all(node.metrics().count("\ngrey_raft_leader{") == shards + 1 for node in self.cluster.nodes)
@@ -135,7 +145,8 @@ class MixedEngines(OnDisk, EncryptionTest):
             cluster.write(count=40)
             with cluster.writing():
                 self.points.control.write_bytes(bytes(step))
-                self.assertLess(cluster.nodes[2].call(None, "POST", "/v1/cluster/split", {"shard": shard}).status, 300)
+                wait_until(lambda shard=shard: not victim.running() or self.start_split(shard), PATIENCE_S,
+                           "the split to start", 0.1)
                 self.wait_for_crash_or_split(victim, shards)
                 has_crashed = not victim.running()
                 for node in cluster.nodes:
@@ -143,8 +154,9 @@ class MixedEngines(OnDisk, EncryptionTest):
             self.points.control.write_bytes(b"")
             self.after_kill()
             cluster.restart(*cluster.nodes)
-            wait_until(lambda shards=shards: self.is_split(shards), PATIENCE_S,
-                       lambda: f"the split to end: {self.split_phases()}", 0.1)
+            wait_until(lambda shard=shard: self.start_split(shard), PATIENCE_S, "the split to start", 0.1)
+            wait_until(lambda shards=shards: self.is_split(shards) and set(self.split_phases().values()) == {"done"},
+                       2 * PATIENCE_S, lambda: f"the split to end: {self.split_phases()}", 0.1)
             self.assert_intact()
             if not has_crashed:
                 break

@@ -14,6 +14,7 @@
 #include "layout/engine_owner.h"
 #include "layout/growth_marker.h"
 #include "layout/placement.h"
+#include "layout/split_record.h"
 #include "runtime/own_identity.h"
 #include "upkeep/offline_engine.h"
 #include "upkeep/shard_names.h"
@@ -76,6 +77,16 @@ std::vector<uint32_t> groups_to_check(const ShardMap& map, LogRecord* log, uint3
     if (fit == LogFit::fits || fit == LogFit::behind) groups.push_back(group);
   }
   return groups;
+}
+
+// A restore or a fork stores a partition before its log is created, and the next start creates it.
+bool is_before_first_entry(const GenesisRecord& record, uint32_t group,
+                           const PartitionState& state) {
+  if (state.applied_index == 0) return true;
+  if (group == kControlGroup || state.applied_term != kBeginTerm) return false;
+  if (group > record.settings.shards) return state.applied_index == kForkIndex;
+  const uint64_t first = record.revisions.first;
+  return state.applied_index == (first != 0 ? first : record.settings.restored.begin_index);
 }
 
 // Damage that the engine's own check cannot see. Sets `map` if the engine has one.
@@ -219,7 +230,8 @@ Status RecordUpkeep::compare_shards(const GenesisRecord& record, const ShardMap&
     }
     const LogFit fit = log->compare(group, state.applied_index, state.applied_term, label);
     if (fit == LogFit::behind) behind.push_back(group);
-    if (fit == LogFit::ahead || (fit == LogFit::unknown && state.applied_index != 0)) {
+    if (fit == LogFit::ahead ||
+        (fit == LogFit::unknown && !is_before_first_entry(record, group, state))) {
       ahead.push_back(group);
     }
   }
