@@ -139,9 +139,11 @@ class MixedEngines(OnDisk, EncryptionTest):
         cluster.start().wait_healthy()
         cluster.greyctl("cluster", "finalize")
         self.assertTrue(Path(cluster.nodes[1].data_dir, "lmdb").is_dir())
-        for shard, step in enumerate(itertools.count(1, sample_stride if Settings.sample else 1)):
+        for count, step in enumerate(itertools.count(1, sample_stride if Settings.sample else 1)):
             self.assertLess(step, MAX_STEPS)
-            shards = shard + 3
+            # An attempt whose copies were all interrupted leaves a gap in the numbers.
+            live = [each["shard"] for each in cluster.administer("GET", "/v1/cluster/replication")["shards"]]
+            shard, shards = min(live), len(live) + 1
             cluster.write(count=40)
             with cluster.writing():
                 self.points.control.write_bytes(bytes(step))
@@ -160,8 +162,8 @@ class MixedEngines(OnDisk, EncryptionTest):
             self.assert_intact()
             if not has_crashed:
                 break
-        report(f"cut the power at {shard} steps")
-        self.assertGreater(shard, 1)
+        report(f"cut the power at {count} steps")
+        self.assertGreater(count, 1)
 
     def wait_for_crash_or_split(self, victim, shards):
         def has_ended():
