@@ -256,7 +256,7 @@ class Offline(ClusterTest):
         node = self.directory_of(3)
         node.stop()
         table = glob.glob(self.path(node, "rocksdb/*.sst"))[0]
-        flip(table, os.path.getsize(table) // 2)
+        flip(table, 10)  # in the first data block; the middle of a small table may be its properties
         flip(self.path(node, SEGMENT), 60)
         status, findings = self.findings("fsck", node)
         self.assertEqual(status, 1, findings)
