@@ -111,8 +111,10 @@ class Model:
 
     def rounds(self) -> Rounds:
         yield "restore", self.cluster.cost(lambda: self.cluster.restore(self.folder / "backup"), self.keys)
-        for phase in self.requests, self.cached_gets, self.large_gets, self.operations:
-            yield from phase()
+        yield from self.requests()
+        yield from self.cached_gets()
+        yield from self.large_gets()
+        yield from self.operations()
 
 
 def summarize(work: str, rounds: list[Figures]) -> Figures:

@@ -89,14 +89,17 @@ void RestoredKeys::step() {
 }
 
 void RestoredKeys::read(SimDaemon* daemon, uint32_t number) {
-  daemon->serve({.key = restored_key(number), .pipeline_loop = {}}, [=, this](ClientAnswer answer) {
-    if (answer.kind != ClientAnswer::Kind::done || overwritten_.contains(number)) return;
-    GREY_MARK("sim: restore: a restored key is read");
-    if (answer.value == number && answer.revision == first_revision_) return;
-    cluster_->fail("a restored key is wrong: " + restored_key(number) + " has the value " +
-                   std::to_string(answer.value) + " at revision " +
-                   std::to_string(answer.revision) + ", not " + std::to_string(first_revision_));
-  });
+  daemon->serve({.key = restored_key(number), .pipeline_loop = {}},
+                [=, this](const ClientAnswer& answer) {
+                  if (answer.kind != ClientAnswer::Kind::done || overwritten_.contains(number))
+                    return;
+                  GREY_MARK("sim: restore: a restored key is read");
+                  if (answer.value == number && answer.revision == first_revision_) return;
+                  cluster_->fail("a restored key is wrong: " + restored_key(number) +
+                                 " has the value " + std::to_string(answer.value) +
+                                 " at revision " + std::to_string(answer.revision) + ", not " +
+                                 std::to_string(first_revision_));
+                });
 }
 
 void RestoredKeys::overwrite(SimDaemon* daemon, uint32_t number) {
