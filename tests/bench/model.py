@@ -119,8 +119,13 @@ class Model:
 
 def summarize(work: str, rounds: list[Figures]) -> Figures:
     """An import has the mean, because compactions follow only some of its rounds."""
-    typical = statistics.mean if work == "import" else statistics.median
-    return {name: (sum if name == "errors" else typical)(each[name] for each in rounds) for name in rounds[0]}
+    def combine(name: str) -> float:
+        values: list[float] = [each[name] for each in rounds]
+        if name == "errors":
+            return sum(values)
+        return statistics.mean(values) if work == "import" else statistics.median(values)
+
+    return {name: combine(name) for name in rounds[0]}
 
 
 def measure(options: argparse.Namespace) -> dict[str, dict[str, Figures]]:
