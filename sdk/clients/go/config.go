@@ -20,7 +20,8 @@ type Config struct {
 	// Timeout is how long a call retries if its context has no deadline. The default is 30 s.
 	Timeout time.Duration
 
-	// Token (GREY_TOKEN) or TokenFile (GREY_TOKEN_FILE) gives the access token.
+	// Token (GREY_TOKEN) or TokenFile (GREY_TOKEN_FILE) gives the access token. The file is reread
+	// once a second at most, and after a denial, so that the token can be rotated.
 	Token, TokenFile string
 
 	// CAFile (GREY_CACERT), CertFile (GREY_CERT) and KeyFile (GREY_KEY) are PEM files with the CA

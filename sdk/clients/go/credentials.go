@@ -6,13 +6,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 	"sync"
-	"sync/atomic"
 )
-
-var tokenPattern = regexp.MustCompile(`^[!-~]+$`)
 
 // absolute leaves symbolic links unresolved: Kubernetes and certbot renew by replacing them.
 func absolute(path string) string {
@@ -20,45 +15,6 @@ func absolute(path string) string {
 		return result
 	}
 	return path
-}
-
-type tokenSource struct {
-	file string
-	last atomic.Value
-}
-
-func newTokenSource(token, file string) (*tokenSource, error) {
-	s := &tokenSource{}
-	if token != "" {
-		return s, s.set(token)
-	}
-	s.file = absolute(file)
-	return s, s.reload()
-}
-
-func (s *tokenSource) current() string {
-	_ = s.reload() // keep the last token while the file is being replaced
-	token, _ := s.last.Load().(string)
-	return token
-}
-
-func (s *tokenSource) reload() error {
-	if s.file == "" {
-		return nil
-	}
-	text, err := os.ReadFile(s.file)
-	if err != nil {
-		return fmt.Errorf("grey: cannot read the token: %w", err)
-	}
-	return s.set(string(text))
-}
-
-func (s *tokenSource) set(text string) error {
-	if text = strings.TrimSpace(text); !tokenPattern.MatchString(text) {
-		return invalid("the token must be one word of printable ASCII characters")
-	}
-	s.last.Store(text)
-	return nil
 }
 
 // tlsFiles is a TLS configuration that follows its files when certificates are renewed.

@@ -13,6 +13,7 @@ const (
 	slowResponse    = 50 * time.Millisecond
 	// A rotated token may reach its file a moment after the old one has ended.
 	tokenGrace = 3 * time.Second
+	tokenPoll  = 100 * time.Millisecond
 	// An endpoint may lead to other nodes, whose certificates are valid.
 	tlsGrace = time.Second
 )
@@ -84,7 +85,7 @@ func (c *Client) callJSON(ctx context.Context, r request, document any) (*respon
 }
 
 func (c *Client) retry(ctx context.Context, r *request) (*response, error) {
-	began, nextPause := time.Now(), backoff(shorter(time.Second, r.attempt/2))
+	nextPause := backoff(shorter(time.Second, r.attempt/2))
 	past := history{rejectedAt: map[*pool]time.Time{}}
 	for {
 		if c.life.Err() != nil && !r.isUrgent {
@@ -94,8 +95,9 @@ func (c *Client) retry(ctx context.Context, r *request) (*response, error) {
 		if ctx.Err() != nil {
 			return nil, past.verdict(ctx.Err())
 		}
+		token := c.token.current()
 		sentAt, timeout := time.Now(), c.attemptTimeout(r, past.slowAttempts)
-		a := attempt{request: r, token: c.token.current(), timeout: timeout}
+		a := attempt{request: r, token: token, timeout: timeout}
 		a.route.pool = c.preferred.Load()
 		result, failure := a.send(ctx)
 		if failure == nil {
@@ -111,11 +113,18 @@ func (c *Client) retry(ctx context.Context, r *request) (*response, error) {
 		}
 		wasSlow, isFirst := time.Since(sentAt) >= timeout*3/4, past.reason == nil
 		past.add(failure, a.route.pool, wasSlow)
+		if (failure.Status == 401 || failure.Status == 403) && c.token.file != "" {
+			if c.awaitToken(ctx, r, token, &past) {
+				continue
+			}
+			return nil, past.verdict(nil)
+		}
+		past.graceEnd = time.Time{}
 		if isFirst && !wasSlow && failure.Status == 0 {
 			c.preferNext(a.route) // one broken connection does not justify replacing the others
 		} else if isTransient(failure) {
 			c.failOver(a.route)
-		} else if failure.Status != 401 || c.token.file == "" || time.Since(began) > tokenGrace {
+		} else {
 			return nil, past.verdict(nil)
 		}
 		isRejected := past.reason.Code == "tls" && len(past.rejectedAt) == len(c.pools) &&
@@ -129,6 +138,27 @@ func (c *Client) retry(ctx context.Context, r *request) (*response, error) {
 		}
 		sleep(ctx, pause)
 	}
+}
+
+// awaitToken reports whether to repeat a denied request. After a 401, it first waits for another
+// token in the file. An unchanged token gets one more attempt at the end, because the node may not
+// have known it yet.
+func (c *Client) awaitToken(ctx context.Context, r *request, sent string, past *history) bool {
+	mayRepeat := past.graceEnd.IsZero() || time.Now().Before(past.graceEnd)
+	if past.graceEnd.IsZero() {
+		past.graceEnd = earlier(time.Now().Add(tokenGrace), r.deadline.Add(-shortestAttempt))
+	}
+	if past.reason.Status == 403 {
+		mayRepeat = mayRepeat && c.token.reread() != sent
+	} else {
+		for c.token.reread() == sent && time.Now().Before(past.graceEnd) && ctx.Err() == nil {
+			sleep(ctx, shorter(tokenPoll, time.Until(past.graceEnd)))
+		}
+	}
+	if problem := c.token.problem(); problem != "" {
+		past.reason.Message += "; the token file is unusable: " + problem
+	}
+	return mayRepeat
 }
 
 // attemptTimeout gives every address a short attempt before any gets a longer one.
@@ -166,6 +196,7 @@ type history struct {
 	mayHaveApplied bool
 	slowAttempts   int
 	rejectedAt     map[*pool]time.Time // the first TLS rejection
+	graceEnd       time.Time           // set while the token is being rejected
 }
 
 func (h *history) add(failure *Error, from *pool, wasSlow bool) {

@@ -82,6 +82,10 @@ func (s *stream) readConnection(ctx context.Context, by time.Time, deliver func(
 			if wire.Error.Code == "compacted" {
 				return wire.Error.decode()
 			}
+			if wire.Error.Code == "unauthenticated" {
+				s.client.token.reread() // the node is healthy, so there is no failover
+				return newError(ErrUnavailable, "the token has expired or was revoked")
+			}
 			break // if the error is permanent, the next connection is refused with it
 		}
 		next := line{position: wire.Token, isSynced: wire.Synced}

@@ -15,6 +15,7 @@ const SHORTEST_CALL_MS = 2500;
 const MAX_CONCURRENT_CALLS = 64;
 // A rotated token may reach its file a moment after the old one has ended.
 const TOKEN_GRACE_MS = 3000;
+const TOKEN_POLL_MS = 100;
 // An endpoint may lead to other nodes, whose certificates are valid.
 const TLS_GRACE_MS = 1000;
 const SLOW_RESPONSE_MS = 50;
@@ -63,6 +64,11 @@ function finalError(last: GreyError, mayHaveApplied: boolean, isTransient: boole
   return new Unavailable(`no node served the request; last error: ${message}`, code, status);
 }
 
+function withToken(request: Request, token?: string): Request {
+  if (!token) return request;
+  return { ...request, headers: { ...request.headers, Authorization: `Bearer ${token}` } };
+}
+
 const closedError = () => new GreyError("the client is closed", "closed");
 
 export class Api {
@@ -79,7 +85,7 @@ export class Api {
     readonly timeoutMs: number,
   ) {
     if (!(timeoutMs > 0)) throw new RangeError("timeoutMs must be positive");
-    this.#transport = new Transport(settings);
+    this.#transport = new Transport();
     this.#pools = settings.endpoints.map((endpoint) => new Pool(endpoint, settings.tls));
     this.#preferred = this.#pools[0];
   }
@@ -148,18 +154,17 @@ export class Api {
 
   async #retry(request: Request, deadline: number, options: CallOptions): Promise<Response> {
     const { signal, attemptMs = FIRST_ATTEMPT_MS } = options;
-    const { tokenFile } = this.settings;
-    const began = now();
+    const { token: source } = this.settings;
     const nextPause = backoff(Math.min(1000, attemptMs / 2));
     const rejectedAt = new Map<Pool, number>();
     let mayHaveApplied = false;
     let slowAttempts = 0;
     let refusal: Failure | undefined; // it explains more than a later connection error
+    let graceEnd: number | undefined; // set while the token is being rejected
     for (;;) {
+      const token = await source.current();
       signal?.throwIfAborted();
-      if (this.#isClosed && !request.isUrgent) {
-        throw finalError(closedError(), mayHaveApplied, false);
-      }
+      if (this.#isClosedFor(request)) throw finalError(closedError(), mayHaveApplied, false);
       const [route, sentAt] = [{ pool: this.#preferred, address: "" }, now()];
       // Every address gets a short attempt before any gets a longer one.
       const addresses = this.#pools.reduce((sum, pool) => sum + pool.addressCount, 0);
@@ -167,7 +172,7 @@ export class Api {
       const allowedMs = Math.min(wantedMs, deadline - sentAt, LONGEST_ATTEMPT_MS);
       const timeoutMs = Math.max(allowedMs, SHORTEST_ATTEMPT_MS);
       try {
-        return await this.#transport.send(route, request, timeoutMs, signal);
+        return await this.#transport.send(route, withToken(request, token), timeoutMs, signal);
       } catch (failure) {
         if (!(failure instanceof Failure)) {
           // A caller whose signal aborts before an attempt ends must not stay with a node that hangs.
@@ -185,11 +190,18 @@ export class Api {
           isHopeless ||= now() - firstAt > TLS_GRACE_MS && rejectedAt.size === this.#pools.length;
         }
         const isTransient = TRANSIENT_STATUSES.includes(status) || code === "no_space";
-        const awaitsToken = status === 401 && tokenFile && now() - began < TOKEN_GRACE_MS;
+        if ([401, 403].includes(status) && source.file) {
+          if (now() < (graceEnd ?? Infinity)) {
+            graceEnd ??= Math.min(now() + TOKEN_GRACE_MS, deadline - SHORTEST_ATTEMPT_MS);
+            if (await this.#awaitToken(request, token, failure, graceEnd, signal)) continue;
+          }
+          if (source.problem) failure.message += `; the token file is unusable: ${source.problem}`;
+        }
+        graceEnd = undefined;
         if (isTransient) this.failOver(route);
         const pause = Math.max(nextPause(), failure.retryAfterMs);
         isHopeless ||= now() + pause >= deadline;
-        if (isHopeless || !(isTransient || awaitsToken)) {
+        if (isHopeless || !isTransient) {
           const error = finalError(refusal ?? failure, mayHaveApplied, isTransient);
           error.retryAfterMs = failure.retryAfterMs;
           throw error;
@@ -197,5 +209,28 @@ export class Api {
         await sleep(pause, signal);
       }
     }
+  }
+
+  /**
+   * Whether to repeat a denied request. After a 401, it first waits for another token in the file.
+   * An unchanged token gets one more attempt at the end, because the node may not have known it yet.
+   */
+  async #awaitToken(
+    request: Request,
+    sent: string | undefined,
+    denial: Failure,
+    until: number,
+    signal?: AbortSignal,
+  ): Promise<boolean> {
+    const { token } = this.settings;
+    if (denial.status === 403) return (await token.reread()) !== sent;
+    while ((await token.reread()) === sent && now() < until && !this.#isClosedFor(request)) {
+      await sleep(Math.min(TOKEN_POLL_MS, until - now()), signal);
+    }
+    return true;
+  }
+
+  #isClosedFor(request: Request): boolean {
+    return this.#isClosed && !request.isUrgent;
   }
 }

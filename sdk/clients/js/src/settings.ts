@@ -1,14 +1,12 @@
 // Endpoints and credentials, from options or from the environment variables that greyctl reads.
-import { readFileSync } from "node:fs";
-import { resolve } from "node:path";
-
 import { TlsFiles } from "./tls.js";
+import { TokenSource } from "./tokens.js";
 
 export type Endpoints = string | readonly string[];
 
 export interface Credentials {
   token?: string;
-  /** Read again for each request, so that the token can be rotated. */
+  /** Reread once a second at most, and after a denial, so that the token can be rotated. */
   tokenFile?: string;
   /** The CA bundle (PEM). With it or `certFile`, an endpoint without a scheme uses HTTPS. */
   caFile?: string;
@@ -37,16 +35,10 @@ function parseEndpoint(text: string, defaultScheme: string): Endpoint {
   return { isTls: scheme.toLowerCase() === "https", host, port: Number(port), name: text };
 }
 
-function checkedToken(text: string): string {
-  if (/^[!-~]+$/.test(text.trim())) return text.trim();
-  throw new TypeError("the token must be one word of printable ASCII characters");
-}
-
 export class Settings {
   readonly endpoints: Endpoint[];
   readonly tls?: TlsFiles;
-  readonly tokenFile?: string;
-  #token?: string;
+  readonly token: TokenSource;
 
   constructor(endpoints: Endpoints | undefined, credentials: Credentials) {
     const { env } = process;
@@ -77,20 +69,6 @@ export class Settings {
     let { token, tokenFile } = credentials;
     if (token && tokenFile) throw new TypeError("pass either token or tokenFile");
     if (!token && !tokenFile) [token, tokenFile] = [env.GREY_TOKEN, env.GREY_TOKEN_FILE];
-    if (token) {
-      this.#token = checkedToken(token);
-    } else if (tokenFile) {
-      this.tokenFile = resolve(tokenFile);
-      this.#token = checkedToken(readFileSync(this.tokenFile, "utf8"));
-    }
-  }
-
-  token(): string | undefined {
-    try {
-      if (this.tokenFile) this.#token = checkedToken(readFileSync(this.tokenFile, "utf8"));
-    } catch {
-      // Keep the last token while the file is being replaced.
-    }
-    return this.#token;
+    this.token = new TokenSource(token, tokenFile);
   }
 }

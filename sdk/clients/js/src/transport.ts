@@ -5,7 +5,7 @@ import * as https from "node:https";
 import { type Data, duration, percentEncode } from "./data.js";
 import { GreyError } from "./errors.js";
 import type { Route } from "./pool.js";
-import type { Endpoint, Settings } from "./settings.js";
+import type { Endpoint } from "./settings.js";
 import { ioTimeout, now } from "./timing.js";
 
 const TLS_REJECTION = /CERT|UNKNOWN_CA|UNABLE_TO_|WRONG_VERSION|EPROTO/;
@@ -124,8 +124,6 @@ export class Transport {
   readonly #inFlight = new Set<http.ClientRequest>();
   #isClosed = false;
 
-  constructor(private readonly settings: Settings) {}
-
   /** Returns a 2xx response, or throws a Failure. Sets the route's address. `signal` ends streams. */
   async send(
     route: Route,
@@ -217,7 +215,6 @@ export class Transport {
       timeout: duration(Math.max(timeoutMs * 0.8, 1)),
     });
     const encoded = query.map(([name, value]) => `${name}=${percentEncode(value)}`);
-    const token = this.settings.token();
     const { isTls, host, port } = pool.endpoint;
     // The agent also takes the name that the certificate must have from this header.
     const authority = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
@@ -227,11 +224,7 @@ export class Transport {
       port,
       method: request.method,
       path: `${request.path}?${encoded.join("&")}`,
-      headers: {
-        Host: authority,
-        ...request.headers,
-        ...(token && { Authorization: `Bearer ${token}` }),
-      },
+      headers: { Host: authority, ...request.headers },
     });
   }
 }

@@ -78,6 +78,10 @@ export async function* readConnection(
   for await (const text of response.lines(TOLERANCE_MS)) {
     const line: LineFields = JSON.parse(text);
     if (line.error?.code === "compacted") throw new Compacted(line.error.message, line.error.code);
+    if (line.error?.code === "unauthenticated") {
+      await api.settings.token.reread();
+      return; // the node is healthy, so there is no failover
+    }
     if (line.error) break; // if the error is permanent, the next connection is refused with it
     const events = (line.events ?? []).map((each) => new WatchEvent(decodeItem(each), each.type));
     let asOf = -Infinity;
@@ -167,7 +171,7 @@ export async function* follow(
       }
     } catch (error) {
       const isRejected = error instanceof AccessDenied && error.status === 401;
-      const awaitsToken = isRejected && isMirror && api.settings.tokenFile;
+      const awaitsToken = isRejected && isMirror && api.settings.token.file;
       if (error instanceof Compacted && initial) position = start;
       else if (!(hasStarted && (awaitsToken || error instanceof Unavailable))) throw error;
       outage = error as GreyError;

@@ -18,6 +18,7 @@ LONGEST_ATTEMPT_TIMEOUT = 30.0
 SHORTEST_CALL_TIMEOUT = 2.5  # past a scope's deadline, a call can still get past one node that hangs
 SLOW_RESPONSE = 0.05
 TOKEN_GRACE = 3.0  # a rotated token may reach its file a moment after the old one has ended
+TOKEN_POLL_INTERVAL = 0.1
 TLS_GRACE = 1.0  # an endpoint may lead to other nodes, whose certificates are valid
 TRANSIENT_STATUSES = (0, 408, 429, 500, 502, 503, 504)
 # These responses also settle earlier attempts: the session recorded them, or every attempt gets them.
@@ -88,20 +89,22 @@ class Api:
             pool.reset_after_fork()
 
     def _retry(self, request: Request, scope: Scope, deadline: float, attempt_timeout: float) -> Response:
-        began, pauses = now(), backoff(min(1.0, attempt_timeout / 2))
+        pauses = backoff(min(1.0, attempt_timeout / 2))
         may_have_applied, slow_attempts = False, 0
         rejected_at: dict[Pool, float] = {}
         refusal: Failure | None = None  # it explains more than a later connection error
+        grace_end: float | None = None  # set while the token is being rejected
         while True:
             scope.check()
-            if self._is_closed and not request.is_cleanup:
+            if self._is_closed_for(request):
                 raise final_error(Failure("the client is closed", "closed"), may_have_applied, is_transient=False)
+            token = self.settings.token.current()
             route, sent_at = Route(self._preferred), now()
             # Every address gets a short attempt before any gets a longer one.
             timeout = attempt_timeout * 2 ** min(slow_attempts // sum(pool.address_count for pool in self._pools), 8)
             timeout = max(min(timeout, deadline - sent_at, LONGEST_ATTEMPT_TIMEOUT), SHORTEST_ATTEMPT_TIMEOUT)
             try:
-                return send(route, request, self.settings.token(), timeout, scope)
+                return send(route, request, token, timeout, scope)
             except Failure as failure:
                 may_have_applied |= request.is_write and failure.may_have_applied
                 slow_attempts += now() - sent_at >= 0.75 * timeout
@@ -111,12 +114,20 @@ class Api:
                     has_lasted = now() - rejected_at.setdefault(route.pool, now()) > TLS_GRACE
                     is_hopeless |= has_lasted and len(rejected_at) == len(self._pools)
                 is_transient = failure.status in TRANSIENT_STATUSES or failure.code == "no_space"
-                awaits_token = failure.status == 401 and self.settings.token_file and now() - began < TOKEN_GRACE
+                if failure.status in (401, 403) and self.settings.token.file:
+                    if grace_end is None or now() < grace_end:
+                        grace_end = grace_end or min(now() + TOKEN_GRACE, deadline - SHORTEST_ATTEMPT_TIMEOUT)
+                        if self._await_token(request, token, failure, grace_end, scope):
+                            continue
+                    if problem := self.settings.token.problem:
+                        refusal = Failure(f"{failure}; the token file is unusable: {problem}", failure.code,
+                                          failure.status)
+                grace_end = None
                 if is_transient:
                     self.fail_over(route)
                 pause = max(next(pauses), failure.retry_after)
                 is_hopeless |= now() + pause >= deadline
-                if is_hopeless or not (is_transient or awaits_token):
+                if is_hopeless or not is_transient:
                     error = final_error(refusal or failure, may_have_applied, is_transient)
                     error.retry_after = failure.retry_after
                     raise error from failure.__cause__
@@ -126,6 +137,19 @@ class Api:
                     self.fail_over(route)
                 raise
             scope.sleep(pause)
+
+    def _await_token(self, request: Request, sent: str | None, denial: Failure, until: float, scope: Scope) -> bool:
+        """Whether to repeat a denied request. After a 401, it first waits for another token in the file.
+
+        An unchanged token gets one more attempt at the end, because the node may not have known it yet."""
+        if denial.status == 403:
+            return self.settings.token.reread() != sent
+        while self.settings.token.reread() == sent and now() < until and not self._is_closed_for(request):
+            scope.sleep(min(TOKEN_POLL_INTERVAL, until - now()))
+        return True
+
+    def _is_closed_for(self, request: Request) -> bool:
+        return self._is_closed and not request.is_cleanup
 
 
 def final_error(last: Failure, may_have_applied: bool, is_transient: bool) -> Error:

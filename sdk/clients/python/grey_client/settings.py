@@ -1,13 +1,11 @@
 """Endpoints and credentials, from arguments or from the environment variables that greyctl reads."""
 import os
-import re
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
-from pathlib import Path
 from urllib.parse import urlsplit
 
 from .tls import File, TlsFiles
+from .tokens import TokenSource
 
 Endpoints = str | Sequence[str]
 DEFAULT_PORT = 8080
@@ -28,12 +26,6 @@ def parse_endpoint(text: str, default_scheme: str) -> Endpoint:
     if url.scheme not in ("http", "https") or not url.hostname or url.path.strip("/") or url.query or url.username:
         raise ValueError(f"endpoint {text!r} must have the form [http[s]://]HOST[:PORT]")
     return Endpoint(url.scheme == "https", url.hostname, url.port or DEFAULT_PORT)
-
-
-def checked_token(text: str) -> str:
-    if not re.fullmatch(r"[!-~]+", text.strip()):
-        raise ValueError("the token must be one word of printable ASCII characters")
-    return text.strip()
 
 
 class Settings:
@@ -64,14 +56,4 @@ class Settings:
             raise ValueError("pass either token or token_file")
         if not token and not token_file:
             token, token_file = os.getenv("GREY_TOKEN"), os.getenv("GREY_TOKEN_FILE")
-        self.token_file = Path(token_file).absolute() if token_file and not token else None
-        self._token = checked_token(token) if token else None
-        if self.token_file:
-            self._token = checked_token(self.token_file.read_text())
-
-    def token(self) -> str | None:
-        """Rereads the token file, and keeps the last token while the file is being replaced."""
-        if self.token_file:
-            with suppress(OSError, ValueError):
-                self._token = checked_token(self.token_file.read_text())
-        return self._token
+        self.token = TokenSource(token, token_file)

@@ -57,6 +57,9 @@ def read_connection(api: Api, subject: Mapping[str, Data], token: str | None, in
             if error := line.get("error"):
                 if error["code"] == "compacted":
                     raise Compacted(error["message"], error["code"])
+                if error["code"] == "unauthenticated":
+                    api.settings.token.reread()
+                    return  # the node is healthy, so there is no failover
                 break  # if the error is permanent, the next connection is refused with it
             as_of = None
             if "initial" in line or "events" not in line:
@@ -142,7 +145,7 @@ def follow(api: Api, subject: Mapping[str, Data], token: str | None, initial: bo
                 raise
             token, outage = None, error
         except AccessDenied as error:
-            if not (is_mirror and has_started and error.status == 401 and api.settings.token_file):
+            if not (is_mirror and has_started and error.status == 401 and api.settings.token.file):
                 raise
             outage = error
         except Unavailable as error:
