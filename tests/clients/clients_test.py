@@ -9,6 +9,7 @@ from javascript_test import JavaScriptOnly  # noqa: F401
 from python_test import PythonOnly  # noqa: F401
 from scenarios_test import Compaction, Coordination, Keys, Retries, Security, Watches  # noqa: F401
 from surroundings_test import Mirrors, Networks, Renewal  # noqa: F401
+from tokens_test import TokenFiles  # noqa: F401
 
 if __name__ == "__main__":
     harness.main()

@@ -112,6 +112,8 @@ class FaultProxy:
         action: Action = FORWARD
         while data := client.recv(1 << 16):
             if re.match(rb"[A-Z]+ /v1/", data):
+                while b"\r\n\r\n" not in data and (more := client.recv(1 << 16)):
+                    data += more  # a long head arrives in pieces
                 self.seen.append(seen := Seen(data.partition(b"\r\n\r\n")[0].decode(), monotonic(), client))
                 action = self.rule(seen)
                 if action == DROP_RESPONSE:
