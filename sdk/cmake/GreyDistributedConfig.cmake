@@ -1,5 +1,5 @@
 # find_package(GreyDistributed): the targets grey::sdk (headers), grey::testkit (a host for unit tests)
-# and grey::testkit_sim (the simulated host), and the function grey_add_plugin().
+# and grey::testkit_sim (the simulated host), and the functions of GreyPlugin.cmake.
 include(${CMAKE_CURRENT_LIST_DIR}/GreyDistributedTargets.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/GreyPlugin.cmake)
 

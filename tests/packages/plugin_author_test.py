@@ -11,7 +11,7 @@ sys.path.insert(0, os.path.join(built.TREE, "tests", "machines"))
 import machine  # noqa: E402
 
 
-PACKAGES = ["clang", "cmake", "curl", "g++", "libc++-14-dev", "libc++abi-14-dev", "libsqlite3-dev", "make"]
+PACKAGES = ["clang", "cmake", "curl", "dpkg-dev", "g++", "libc++-14-dev", "libc++abi-14-dev", "libsqlite3-dev", "make"]
 
 
 class PluginAuthor(unittest.TestCase):
@@ -35,6 +35,13 @@ class PluginAuthor(unittest.TestCase):
                                                "cmake --build build -j 2 && "
                                                f"ctest --test-dir build --output-on-failure {tests}")
                     self.assertIn("100% tests passed, 0 tests failed", output)
+                    self.install_and_remove_package(kind)
+
+    def install_and_remove_package(self, kind):
+        package = f"grey-plugin-new-{kind.replace('_', '-')}"
+        self.author.check(f"cd new_{kind} && cmake --build build --target package && "
+                          f"apt-get -q -y install ./build/{package}_*.deb && "
+                          f"greyctl plugin inspect /usr/lib/grey/plugins/new_{kind}.so && dpkg --purge {package}")
 
     def test_the_example_of_an_engine_builds(self):
         self.author.check("cp -r /usr/share/grey/examples/storage_memory . && cd storage_memory && cmake -B build && "

@@ -25,3 +25,8 @@ foreach(test installed_sdk_test ${extended})
   grey_label_tests(compute ${test})
   grey_test_needs(${test} greyd-plugin-check)
 endforeach()
+
+add_test(NAME template_flags_test
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/template_flags_test.py ${CMAKE_BINARY_DIR})
+grey_label_tests(compute template_flags_test)
+grey_test_needs(template_flags_test greyd-plugin-check)

@@ -2,9 +2,14 @@ cmake_minimum_required(VERSION 3.25)
 project(my_plugin LANGUAGES CXX)
 find_package(GreyDistributed REQUIRED)
 find_package(SQLite3 REQUIRED)
+grey_optimize_by_default()
 enable_testing()
 
 grey_add_plugin(my_plugin ENTRY plugin.cc SOURCES database.cc engine.cc LIBRARIES SQLite::SQLite3)
+
+# The target `package` builds a .deb and an .rpm with the version, summary and license of the
+# descriptor in plugin.cc. Before you publish them, add: MAINTAINER "Name <mail@example.org>"
+grey_package_plugin(my_plugin)
 
 # What greyd relies on, and three nodes that do.
 add_test(NAME judged COMMAND greyctl plugin test $<TARGET_FILE:my_plugin>)
