@@ -13,6 +13,7 @@ from etcd_entries import etcd_entries, etcd_methods
 from fanout_entries import fanout_entries
 from http_entries import EXEMPT_TAGS, http_entries
 from redis_entries import redis_entries
+from template_entries import template_commands, template_entries
 from trial import Result, Testbed
 from access_fixture import AccessNode
 from harness import WATCHDOG_S, add_arguments, set_up
@@ -20,7 +21,7 @@ from resp_client import RespClient
 
 SAMPLE = ("GET /v1/kv/{key}: stale", "POST /v1/txn: too many large gets", "EVAL: large reply", "MULTI: left open",
           "Watch/Watch: fan-out of a large value", "Watch/Watch: long keys on one stream",
-          "KV/Txn: unread 60 kB results", "KV/Range: small keys")
+          "KV/Txn: unread 60 kB results", "KV/Range: small keys", "template GET: large values")
 # The sample also runs these with one connection.
 SAMPLE_ALONE = ("POST /v1/txn: too many large gets", "MULTI: left open", "Watch/Watch: fan-out of a large value")
 SAMPLE_SECONDS = 2
@@ -34,7 +35,7 @@ def completeness_problems(node: AccessNode, entries: list[Entry]) -> list[str]:
                 if "tags" in operation and not set(operation["tags"]) <= EXEMPT_TAGS}
     with RespClient(node.redis_port) as client:
         subjects |= {command[0].upper() for command in client("COMMAND")}
-    subjects |= etcd_methods()
+    subjects |= etcd_methods() | template_commands()
     covered = {entry.subject for entry in entries}
     names = collections.Counter(entry.name for entry in entries)
     return ([f"{subject} has no entry in tests/overload" for subject in sorted(subjects - covered)] +
@@ -72,7 +73,7 @@ def part_of(entries: list[Entry], part: int, parts: int) -> list[Entry]:
 
 def all_entries(testbed: Testbed) -> list[Entry]:
     return (http_entries(testbed.leased) + redis_entries() + fanout_entries(testbed.writer) +
-            etcd_entries(testbed.writer))
+            etcd_entries(testbed.writer) + template_entries())
 
 
 def parse_arguments() -> argparse.Namespace:

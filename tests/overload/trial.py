@@ -1,11 +1,16 @@
 """Runs entries against a cluster, and checks what the nodes did."""
 from __future__ import annotations
 
+import contextlib
 import dataclasses
+import io
 import pathlib
 import re
+import shutil
+import socket
 import threading
 import time
+from collections.abc import Iterator
 from typing import Any, cast
 
 from entry import SHARDS, Dataset, Entry
@@ -16,7 +21,7 @@ from access_fixture import AccessNode, RedisError
 from etcd_fixture import EtcdCluster
 from gateway import RpcError
 from grpc_client import Connection
-from harness import NotInTime, Settings, Unanswered, wait_until
+from harness import NotInTime, Ports, Settings, Unanswered, wait_until
 from resp_client import RespClient, wait_until_finalized
 
 MEMORY = "256MiB"
@@ -24,23 +29,25 @@ MAX_PEAK_MIB = 512
 IDLE_CLIENT_BYTES = 1 << 20
 IDLE_WITHIN_S = 90
 PROBES = ("probe", "probe{default}")  # the second is in the shard of the etcd keyspace
+TEMPLATE_PLUGIN = "tests/wrong_plugins/template_api.so"  # in the build directory
 
 
 class SmallClient(threading.Thread):
-    """Reads and writes small keys through all APIs, ten times a second."""
+    """Reads and writes small keys through the bundled APIs and any `template_port`, ten times a second."""
 
-    def __init__(self, node: AccessNode, etcd_port: int) -> None:
+    def __init__(self, node: AccessNode, etcd_port: int, template_port: int | None) -> None:
         super().__init__(daemon=True)
         self.failures: list[str] = []
         self.longest_s = 0.0
         self._node = node
         self._etcd_port = etcd_port
+        self._template_port = template_port
         self._ending = threading.Event()
 
     def run(self) -> None:
         try:
             with (self._node.client(PATIENCE_S) as http, RespClient(self._node.redis_port, PATIENCE_S) as redis,
-                  Connection(self._etcd_port) as etcd):
+                  Connection(self._etcd_port) as etcd, self._connect_template() as template):
                 while True:
                     start = time.monotonic()
                     for key in PROBES:
@@ -54,11 +61,29 @@ class SmallClient(threading.Thread):
                             etcd.call(method, key="probe")
                         except RpcError as error:
                             self.failures.append(f"{method} {error}")
+                    if template:
+                        self._use_template(template)
                     self.longest_s = max(self.longest_s, time.monotonic() - start)
                     if self._ending.wait(0.1):
                         return
         except (Unanswered, OSError) as error:
             self.failures.append(str(error))
+
+    @contextlib.contextmanager
+    def _connect_template(self) -> Iterator[io.BufferedRWPair | None]:
+        if not self._template_port:
+            yield None
+            return
+        with (socket.create_connection((self._node.host, self._template_port), PATIENCE_S) as connection,
+              connection.makefile("rwb") as stream):
+            yield stream
+
+    def _use_template(self, stream: io.BufferedRWPair) -> None:
+        for request, expected in (b"SET probe 1\n", b"OK\n"), (b"GET probe\n", b"VALUE 1\n"):
+            stream.write(request)
+            stream.flush()
+            if (response := stream.readline()) != expected:
+                self.failures.append(f"template {request!r} {response!r}")
 
     def __enter__(self) -> SmallClient:
         self.start()
@@ -89,9 +114,22 @@ def memory_mib(node: AccessNode, field: str) -> int:
 
 
 class OverloadCluster(EtcdCluster):
+    """The first node also runs the `api` template."""
+
+    def __init__(self, count: int, shards: int) -> None:
+        self.template_port = Ports.take()
+        super().__init__(count, shards)
+
     def _add_plugin(self, node: AccessNode, sections: dict[str, Any]) -> None:
         super()._add_plugin(node, sections)
         sections["plugins"]["options"]["resp"].update(allow_flush=True, notify_keyspace_events="KEA")
+        if node is self.nodes[0]:
+            directory = pathlib.Path(self.directory, "plugins")
+            directory.mkdir(exist_ok=True)
+            shutil.copyfile(pathlib.Path(Settings.build_dir, TEMPLATE_PLUGIN), directory / "my_plugin.so")
+            sections["plugins"]["path"] = [str(directory)]
+            sections["plugins"]["api"].append("my_plugin")
+            sections["plugins"]["options"]["my_plugin"] = {"address": f"{node.host}:{self.template_port}"}
 
 
 class Testbed:
@@ -100,12 +138,12 @@ class Testbed:
     def __init__(self, node_count: int, loops: int) -> None:
         self._node_count = node_count
         self._loops = loops
-        self._cluster: EtcdCluster | None = None
+        self._cluster: OverloadCluster | None = None
         self._stored: set[Dataset] = set()
         self._has_failed = False  # an entry, on the current cluster
 
     @property
-    def cluster(self) -> EtcdCluster:
+    def cluster(self) -> OverloadCluster:
         if not self._cluster:
             self._cluster = OverloadCluster(self._node_count, SHARDS)
             self._cluster.more = f"\nruntime: {{memory: {MEMORY}, loops: {self._loops}}}\n"
@@ -122,7 +160,8 @@ class Testbed:
     @property
     def ports(self) -> dict[str, int]:
         node = self.nodes[0]
-        return {"http": node.api_port, "redis": node.redis_port, "etcd": self.cluster.port(node)}
+        return {"http": node.api_port, "redis": node.redis_port, "etcd": self.cluster.port(node),
+                "template": self.cluster.template_port}
 
     def writer(self) -> Writer:
         return Writer(self.nodes[0], self.ports["etcd"])
@@ -170,7 +209,8 @@ class Testbed:
         for each in self.nodes:
             pathlib.Path(f"/proc/{each.process.pid}/clear_refs").write_text("5")  # resets VmHWM
         start = time.monotonic()
-        with SmallClient(node, self.ports["etcd"]) as small_client:
+        template_port = self.ports["template"] if entry.protocol.api == "template" else None
+        with SmallClient(node, self.ports["etcd"], template_port) as small_client:
             self._flood(result, pipelines, limit_s)
         try:
             # Requests that were still in the sockets can start after a first low reading.

@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from entry import Entry
 from flood import CLOSED, PATIENCE_S, READ_DELAY_S, Error, Flood, Outcomes
+from template_entries import TEMPLATE_REFUSALS
 
 WATCHES_START_WITHIN_S = 20
 
@@ -15,6 +16,7 @@ REFUSALS = {
     "etcd": r"^8 etcdserver: too many requests$|^4 context deadline exceeded$|"
             r"^14 (etcdserver: (request timed out|no leader)$|too many long lists |stream reset with code [78]$)|"
             r"^1 this node has no memory for another watch",
+    "template": TEMPLATE_REFUSALS,
 }
 
 
