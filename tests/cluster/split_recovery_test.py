@@ -201,6 +201,8 @@ class Offline(SplitTest):
         self.start(1)
         for _ in range(2):
             self.run_greyctl("cluster", "split", "all")
+        for parent in range(3):  # until then, fsck reports on them too
+            self.wait_for_deletion(parent)
         self.write("after")
         self.assertEqual(self.node.stop(), 0)
         self.expect(True, "fsck")
