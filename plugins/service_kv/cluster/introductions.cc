@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/genesis_message.h"
+#include "grey/glue/mark.h"
 #include "runtime/peer_rpc.h"
 
 namespace grey::kv {
@@ -83,12 +84,15 @@ bool Introductions::on_message(uint32_t from, const PeerInfo* info, ByteView pay
     answer(from);
   } else if (message.record.cluster_id == topology_->record.cluster_id) {
     control_->meet(message.record.members);
-    // A founder beyond kMaxControlVoters starts without a replica of the control group, so it
-    // cannot read the control state that assigns one to it.
+    // Without a replica of the control group, a node cannot read the control state that assigns
+    // one to it. That applies to a founder beyond kMaxControlVoters, and to a node that restarted
+    // between erasing a removed replica and opening its successor.
     const ControlState& known = *topology_->control;
     const auto& assigned = message.record.admission;
+    const ReplicaPlacement* first = known.groups[kControlGroup].on(assigned.number);
     if (known.revision == 0 && assigned.number == topology_->own_number &&
-        !known.groups[kControlGroup].on(assigned.number)) {
+        (!first || first->replica_id < assigned.control_replica)) {
+      if (first) GREY_MARK("control: a node without state learns of its new replica");
       control_->replace_control_replica(assigned.control_replica);
     }
   }
