@@ -36,6 +36,17 @@ if(GREY_BUILD_TESTS)
   set_target_properties(template_key_provider PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
   grey_check_plugin(template_key_provider source=${PROJECT_SOURCE_DIR}/tests/sdk/master_keys.txt)
 
+  foreach(kind authenticator extension)
+    add_library(template_${kind} MODULE template/${kind}/plugin.cc)
+    target_link_libraries(template_${kind} PRIVATE grey::sdk)
+    target_compile_options(template_${kind} PRIVATE -Og)  # compiles fastest
+    set_target_properties(template_${kind} PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
+    add_dependencies(template_${kind} product)  # its checks run in greyd
+  endforeach()
+  grey_check_plugin(template_authenticator --say example-key-for-alice
+                    file=${CMAKE_CURRENT_SOURCE_DIR}/template/authenticator/keys.txt)
+  grey_check_plugin(template_extension)
+
   add_library(template_consensus MODULE
               template/consensus/disk_watch.cc template/consensus/log_check.cc template/consensus/log_file.cc
               template/consensus/plugin.cc template/consensus/replica.cc)
@@ -78,7 +89,7 @@ grey_install_component(cipher fake_data_keys.h key_derivation.h record_cipher.h)
 grey_install_component(credentials certificate.h credentials.h node_names.h trust.h)
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(GreyDistributedConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
-install(FILES cmake/GreyDistributedConfig.cmake cmake/GreyPlugin.cmake cmake/plugin.exports
+install(FILES cmake/GreyDistributedConfig.cmake cmake/GreyPlugin.cmake cmake/GreyBuildPackages.cmake cmake/plugin.exports
               ${CMAKE_CURRENT_BINARY_DIR}/GreyDistributedConfigVersion.cmake
         DESTINATION ${cmake_package} COMPONENT dev)
 install(DIRECTORY include/grey testkit/include/grey DESTINATION include COMPONENT dev)

@@ -376,8 +376,7 @@ uint64_t buffer_limit_bytes(Host* host) {
 }
 
 void charge_caller_to(Object* caller, MemoryAccount* account) {
-  const auto accounting = caller ? query_interface<KvAccounting>(caller) : Ref<KvAccounting>();
-  if (accounting) accounting->charge_to(account);
+  if (const auto admission = query_interface<KvAdmission>(caller)) admission->charge_to(account);
 }
 
 }  // namespace grey

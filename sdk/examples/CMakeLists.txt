@@ -1,9 +1,14 @@
 # The examples are standalone projects. Their sources are installed; this file builds them only for the tests.
-install(DIRECTORY consensus_libraft DESTINATION ${CMAKE_INSTALL_DATADIR}/grey/examples COMPONENT dev
+install(DIRECTORY audit_syslog consensus_libraft DESTINATION ${CMAKE_INSTALL_DATADIR}/grey/examples COMPONENT dev
         PATTERN build EXCLUDE)
 if(NOT GREY_BUILD_TESTS)
   return()
 endif()
+
+add_library(audit_syslog MODULE audit_syslog/plugin.cc)
+target_link_libraries(audit_syslog PRIVATE grey::sdk)
+target_compile_options(audit_syslog PRIVATE -Og)  # compiles fastest
+set_target_properties(audit_syslog PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
 
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(LIBRAFT QUIET IMPORTED_TARGET raft=0.15.0)

@@ -40,6 +40,7 @@ if(GREY_BUILD_TESTS OR GREY_BUILD_DEV)
     check/consensus/model_group.cc check/consensus/model_machine.cc check/consensus/model_snapshot.cc
     check/consensus/peer_links.cc check/consensus/random_check.cc check/consensus/replica.cc
     check/consensus/replication_checks.cc check/consensus/rules.cc
+    check/authenticator/authenticator_checks.cc check/extension/extension_checks.cc
     check/key_provider/provider_checks.cc check/key_provider/provider_run.cc)
   find_package(Boost 1.81 REQUIRED COMPONENTS json)
   find_package(OpenSSL 3.0 REQUIRED)

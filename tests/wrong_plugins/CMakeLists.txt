@@ -41,3 +41,11 @@ add_test(NAME wrong_consensus_test
                  $<TARGET_FILE:greyd-plugin-check> $<TARGET_FILE:wrong_consensus>
                  $<TARGET_FILE:consensus_raft> $<TARGET_FILE:template_consensus>)
 set_tests_properties(wrong_consensus_test PROPERTIES TIMEOUT 600 LABELS unit)
+
+add_wrong_plugin(wrong_authenticator wrong_authenticator.cc)
+add_wrong_plugin(wrong_extension wrong_extension.cc)
+add_test(NAME wrong_add_ons_test
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/wrong_add_ons_test.py
+                 $<TARGET_FILE:greyd-plugin-check> $<TARGET_FILE:wrong_authenticator> $<TARGET_FILE:wrong_extension>)
+set_tests_properties(wrong_add_ons_test PROPERTIES TIMEOUT 600 LABELS unit)
+add_dependencies(wrong_extension product)  # the checks run in greyd

@@ -6,6 +6,7 @@
 // What goes wrong is answered with ERROR and a sentence. Try it with: nc 127.0.0.1 7070
 //
 // grey::ApiSession adds memory accounting, access control, rate limits, quotas and metrics.
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -57,8 +58,10 @@ class Client final : public grey::ApiSession {
     if (verb == "DELETE") return erase(key, done);
     if (verb == "SET" && key.size() < arguments.size()) return put(key, value, done);
     if (verb == "AUTH") {
-      const auto error = login().authenticate(arguments);
-      return respond(error ? error_line(error->message) : "OK\n");
+      const auto logged_in = [this](const std::optional<grey::ApiError>& error) {
+        respond(error ? error_line(error->message) : "OK\n");
+      };
+      return login().authenticate(arguments, guarded(logged_in));
     }
     respond(error_line("expected GET key, SET key value or DELETE key"));
   }

@@ -1,7 +1,9 @@
 #include "checks.h"
 
 #include "api/protections.h"
+#include "authenticator/authenticator_checks.h"
 #include "consensus/suite.h"
+#include "extension/extension_checks.h"
 #include "key_provider/provider_checks.h"
 #include "memberships.h"
 #include "servers.h"
@@ -133,7 +135,9 @@ const std::vector<Suite>& all_suites() {
       {"key_provider", false, key_provider::provider_checks()},
       {"api", false, api_checks()},
       {"metrics", false, server_checks(),
-       "GET /metrics HTTP/1.1\r\nHost: check\r\nConnection: close\r\n\r\n"}};
+       "GET /metrics HTTP/1.1\r\nHost: check\r\nConnection: close\r\n\r\n"},
+      {"authenticator", false, authenticator_checks()},
+      {"extension", false, extension_checks()}};
   return suites;
 }
 

@@ -112,6 +112,7 @@ GreydRun::GreydRun(const Job& job, GreydSetup setup)
 }
 
 bool GreydRun::adds_http() const {
+  if (std::string_view(job_.plugin.descriptor->kind) != "api") return false;
   return setup_.with_http && std::string_view(job_.plugin.descriptor->name) != "http";
 }
 
@@ -231,6 +232,9 @@ void GreydRun::expect_alive() {
   if (!blamed.empty() && blamed.find(" has held ") == std::string::npos) {
     job_.notes->wrong("greyd logged: " + blamed);
   }
+  const std::string stopped =
+      said("the extension " + std::string(job_.plugin.descriptor->name) + " has stopped after");
+  if (!stopped.empty()) job_.notes->wrong("greyd logged: " + stopped);
   if (ended && adds_http() && address_.empty() && !said("listen on " + http_address_).empty()) {
     job_.notes->skip(
         "this check needs the HTTP API, but network.api_addr is in use; give the plugin an address "

@@ -34,6 +34,7 @@ class GreydRun {
   const std::string& address() const { return address_; }
   const std::string& http_address() const { return http_address_; }
   const std::string& metrics_address() const { return metrics_address_; }
+  bool has_logged(const std::string& text) const { return !said(text).empty(); }
   void expect_alive();
   // Whether `done` comes to hold in time. greyd must stay alive meanwhile.
   bool poll_until(const std::function<bool()>& done, uint64_t limit_ms);

@@ -6,6 +6,7 @@
 #include "grey/encryption.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/sized.h"
+#include "grey/plugin_list.h"
 #include "grey/testkit/sim_process.h"
 #include "sim_files.h"
 #include "sim_meter.h"
@@ -26,9 +27,10 @@ SimHost::SimHost(SimProcess* process, std::string plugin, Settings options)
       config_(process, std::move(options)) {}
 
 Object* SimHost::query(const char* interface_id) noexcept {
-  if (std::strcmp(interface_id, DataKeys::kInterfaceId) == 0) {
-    Object* keys = interface_of(interface_id);
-    return keys ? keys->query(interface_id) : nullptr;
+  if (std::strcmp(interface_id, DataKeys::kInterfaceId) == 0 ||
+      std::strcmp(interface_id, PluginList::kInterfaceId) == 0) {
+    Object* given = interface_of(interface_id);
+    return given ? given->query(interface_id) : nullptr;
   }
   return process_->secrets()->query(interface_id);
 }

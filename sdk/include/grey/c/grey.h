@@ -61,6 +61,9 @@ struct grey_log_remains;
 struct grey_salvage;
 struct grey_loss_acceptance;
 struct grey_client_api;
+struct grey_auth_result;
+struct grey_auth_done;
+struct grey_authenticator;
 struct grey_peer_certificate;
 struct grey_encrypted_stream;
 struct grey_renewal_handler;
@@ -149,6 +152,9 @@ struct grey_kv_txn_request;
 struct grey_kv_txn_done;
 struct grey_kv_txns;
 struct grey_kv_batching;
+struct grey_kv_extension_handler;
+struct grey_kv_extension;
+struct grey_kv_extensions;
 struct grey_kv_demand;
 struct grey_kv_count;
 struct grey_kv_count_done;
@@ -184,6 +190,7 @@ struct grey_kv_session;
 struct grey_kv_lease_sessions;
 struct grey_kv_namespace_done;
 struct grey_kv_namespaces;
+struct grey_kv_sign_in;
 struct grey_kv_stale_backups;
 struct grey_memory_claim;
 struct grey_connection_load;
@@ -217,6 +224,7 @@ struct grey_offline_input;
 struct grey_expulsion_observer;
 struct grey_peer_directory;
 struct grey_peer_routes;
+struct grey_plugin_list;
 struct grey_restore_observer;
 struct grey_restorer;
 struct grey_secret_reader;
@@ -851,6 +859,50 @@ struct grey_client_api_functions {
 };
 struct grey_client_api {
   const struct grey_client_api_functions *functions;
+};
+
+#define GREY_MAX_EXTERNAL_TOKEN_BYTES 16384
+
+#define GREY_MAX_EXTERNAL_NAME_BYTES 512
+
+#define GREY_MAX_EXTERNAL_GROUPS 1024
+
+enum {
+  GREY_AUTH_OUTCOME_UNRECOGNIZED = 0,
+  GREY_AUTH_OUTCOME_ACCEPTED = 1,
+  GREY_AUTH_OUTCOME_REJECTED = 2,
+  GREY_AUTH_OUTCOME_UNAVAILABLE = 3
+};
+typedef uint32_t grey_auth_outcome;
+
+struct grey_auth_result {
+  uint32_t struct_size;
+  uint32_t outcome;
+  const char *message;
+  struct grey_byte_view name;
+  const struct grey_byte_view *groups;
+  uint64_t group_count;
+  uint64_t expires_ms;
+};
+
+struct grey_auth_done_functions {
+  void *(*extension)(struct grey_auth_done *self, const char *interface_id);
+  void (*done)(struct grey_auth_done *self, const struct grey_auth_result *result);
+};
+struct grey_auth_done {
+  const struct grey_auth_done_functions *functions;
+};
+
+#define GREY_AUTHENTICATOR_ID "grey.authenticator/1"
+struct grey_authenticator_functions {
+  struct grey_object *(*query)(struct grey_authenticator *self, const char *interface_id);
+  void (*retain)(struct grey_authenticator *self);
+  void (*release)(struct grey_authenticator *self);
+  void (*authenticate)(struct grey_authenticator *self, struct grey_byte_view token, struct
+      grey_auth_done *done);
+};
+struct grey_authenticator {
+  const struct grey_authenticator_functions *functions;
 };
 
 #define GREY_PEER_CERTIFICATE_ID "grey.certificate/1"
@@ -2098,6 +2150,43 @@ struct grey_kv_batching {
   const struct grey_kv_batching_functions *functions;
 };
 
+struct grey_kv_extension_handler_functions {
+  void *(*extension)(struct grey_kv_extension_handler *self, const char *interface_id);
+  void (*activated)(struct grey_kv_extension_handler *self, struct grey_byte_view lock_key, uint64_t
+      revision);
+  void (*deactivated)(struct grey_kv_extension_handler *self);
+  void (*audit_event)(struct grey_kv_extension_handler *self, struct grey_byte_view json);
+};
+struct grey_kv_extension_handler {
+  const struct grey_kv_extension_handler_functions *functions;
+};
+
+#define GREY_KV_EXTENSION_ID "grey.kv_extension/1"
+struct grey_kv_extension_functions {
+  struct grey_object *(*query)(struct grey_kv_extension *self, const char *interface_id);
+  void (*retain)(struct grey_kv_extension *self);
+  void (*release)(struct grey_kv_extension *self);
+  struct grey_kv_caller *(*caller)(struct grey_kv_extension *self);
+  void (*request_activation)(struct grey_kv_extension *self);
+  void (*subscribe_to_audit)(struct grey_kv_extension *self);
+  void (*close)(struct grey_kv_extension *self, struct grey_completion *done);
+};
+struct grey_kv_extension {
+  const struct grey_kv_extension_functions *functions;
+};
+
+#define GREY_KV_EXTENSIONS_ID "grey.kv_extensions/1"
+struct grey_kv_extensions_functions {
+  struct grey_object *(*query)(struct grey_kv_extensions *self, const char *interface_id);
+  void (*retain)(struct grey_kv_extensions *self);
+  void (*release)(struct grey_kv_extensions *self);
+  struct grey_kv_extension *(*open)(struct grey_kv_extensions *self, const char *name, struct
+      grey_kv_extension_handler *handler);
+};
+struct grey_kv_extensions {
+  const struct grey_kv_extensions_functions *functions;
+};
+
 struct grey_kv_demand_functions {
   uint32_t (*is_wanted)(struct grey_kv_demand *self);
 };
@@ -2570,6 +2659,18 @@ struct grey_kv_namespaces {
   const struct grey_kv_namespaces_functions *functions;
 };
 
+#define GREY_KV_SIGN_IN_ID "grey.kv_sign_in/1"
+struct grey_kv_sign_in_functions {
+  struct grey_object *(*query)(struct grey_kv_sign_in *self, const char *interface_id);
+  void (*retain)(struct grey_kv_sign_in *self);
+  void (*release)(struct grey_kv_sign_in *self);
+  uint32_t (*is_pending)(struct grey_kv_sign_in *self);
+  void (*wait)(struct grey_kv_sign_in *self, struct grey_task *done);
+};
+struct grey_kv_sign_in {
+  const struct grey_kv_sign_in_functions *functions;
+};
+
 #define GREY_KV_STALE_BACKUPS_ID "grey.kv_stale_backups/1"
 struct grey_kv_stale_backups_functions {
   struct grey_object *(*query)(struct grey_kv_stale_backups *self, const char *interface_id);
@@ -2988,6 +3089,18 @@ struct grey_peer_routes_functions {
 };
 struct grey_peer_routes {
   const struct grey_peer_routes_functions *functions;
+};
+
+#define GREY_PLUGIN_LIST_ID "grey.host.plugin_list/1"
+struct grey_plugin_list_functions {
+  struct grey_object *(*query)(struct grey_plugin_list *self, const char *interface_id);
+  void (*retain)(struct grey_plugin_list *self);
+  void (*release)(struct grey_plugin_list *self);
+  struct grey_object *(*provider)(struct grey_plugin_list *self, const char *interface_id, uint32_t
+      index, const char **name);
+};
+struct grey_plugin_list {
+  const struct grey_plugin_list_functions *functions;
 };
 
 struct grey_restore_observer_functions {

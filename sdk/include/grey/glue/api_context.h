@@ -56,7 +56,7 @@ struct ApiContext {
   const Ref<KvAccess> access;
   const Ref<MemoryBudgets> budgets;
   const Ref<KvLatency> latency;
-  KvCalls calls;
+  mutable KvCalls calls;  // thread-safe
   ApiMetrics metrics;
 };
 

@@ -3,12 +3,14 @@
 #ifndef GREY_GLUE_CLIENT_LOGIN_H_
 #define GREY_GLUE_CLIENT_LOGIN_H_
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "grey/glue/api_context.h"
+#include "grey/glue/sign_in.h"
 #include "grey/host_extras.h"
 
 namespace grey {
@@ -29,17 +31,20 @@ class ClientLogin {
   }
 
   // Switches to the token's identity. After an error, the connection keeps its previous one.
+  // The error is `busy` until an authenticator has verified the token; the next method waits.
   std::optional<ApiError> authenticate(std::string_view token) {
     if (!caller_) return ApiError{KvCode::not_implemented, "this node has no access control"};
-    Ref<KvCaller> candidate = sign_in(token);
-    if (auto error = check(candidate.get(), KvPermission::connect, "auth", {}, true)) return error;
-    // Without this, a client would learn of its wrong token only when the rules are enforced.
-    if (candidate->mode() == KvAccessMode::off &&
-        std::string_view(candidate->identity()) == "unknown") {
-      return ApiError{KvCode{kKvUnauthenticated}, "the token is not valid"};
-    }
-    use(std::move(candidate));
-    return std::nullopt;
+    return switch_to(sign_in(token));
+  }
+  // The same, but passes the result to `done`, possibly inside the call. `done` must keep this
+  // object alive, as a callback from ApiSession::guarded() does. Since SDK 1.3.
+  void authenticate(std::string_view token,
+                    std::function<void(const std::optional<ApiError>&)> done) {
+    if (!caller_) return done(authenticate(token));
+    const Ref<KvCaller> candidate = sign_in(token);
+    if (!is_signing_in(candidate.get())) return done(switch_to(candidate));
+    after_sign_in(candidate.get(), [this, candidate, hold = context_->calls.hold(),
+                                    done = std::move(done)] { done(switch_to(candidate)); });
   }
 
   // Applies access control and the rate limit to a request that the plugin serves itself.
@@ -77,6 +82,17 @@ class ClientLogin {
     const char* message = "";
     const KvCode code = caller ? caller->check(&asked, &message) : KvCode::ok;
     return error_of(code, message);
+  }
+
+  std::optional<ApiError> switch_to(Ref<KvCaller> candidate) {
+    if (auto error = check(candidate.get(), KvPermission::connect, "auth", {}, true)) return error;
+    // Without this, a client would learn of its wrong token only when the rules are enforced.
+    if (candidate->mode() == KvAccessMode::off &&
+        std::string_view(candidate->identity()) == "unknown") {
+      return ApiError{KvCode{kKvUnauthenticated}, "the token is not valid"};
+    }
+    use(std::move(candidate));
+    return std::nullopt;
   }
 
   Ref<KvCaller> sign_in(std::optional<std::string_view> token) const {

@@ -31,6 +31,15 @@ Connection& ObservedNode::connect() {
   return clients_.emplace_back(greyd_.address(), job_.patience_ms);
 }
 
+Connection& ObservedNode::request_with_token(const std::string& method, const std::string& path,
+                                             const std::string& token, const std::string& body) {
+  Connection& connection = clients_.emplace_back(greyd_.http_address(), job_.patience_ms);
+  connection.send(method + ' ' + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" +
+                  "Authorization: Bearer " + token +
+                  "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body);
+  return connection;
+}
+
 void ObservedNode::end() {
   disconnect_all();
   greyd_.end();

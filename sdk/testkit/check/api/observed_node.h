@@ -1,4 +1,4 @@
-// A temporary greyd with the API plugin. The checks observe its metrics and its audit log, so they
+// A temporary greyd with the plugin. The checks observe its metrics and its audit log, so they
 // need not understand the plugin's responses, or know where it stores a key.
 #ifndef GREY_TESTKIT_CHECK_API_OBSERVED_NODE_H_
 #define GREY_TESTKIT_CHECK_API_OBSERVED_NODE_H_
@@ -26,6 +26,9 @@ class ObservedNode {
   // A connection to the plugin, open until disconnect_all().
   Connection& connect();
   void disconnect_all() { clients_.clear(); }
+  // Sends a request to the HTTP API on such a connection, which greyd closes after its response.
+  Connection& request_with_token(const std::string& method, const std::string& path,
+                                 const std::string& token, const std::string& body = "");
   // Stops greyd, which must exit cleanly.
   void end();
 
@@ -45,6 +48,8 @@ class ObservedNode {
   uint64_t results(const std::string& code);
   // Whether a denial in the audit log contains `text`.
   bool has_denial(const std::string& text);
+
+  bool has_logged(const std::string& text) const { return greyd_.has_logged(text); }
 
   // Sends a POST to the HTTP API as an admin, or without `json` a GET. Returns the response.
   std::string administer(const std::string& path, const std::string& json = "");

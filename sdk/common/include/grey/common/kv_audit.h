@@ -13,7 +13,7 @@
 
 namespace grey {
 
-// Follows one bulk delete. It reports nothing if the caller is null or lacks KvAudit.
+// Follows one bulk delete. It reports nothing if the caller is null or lacks KvAdmission.
 class BulkDeleteAudit {
  public:
   // `caller` and `operation` are borrowed.
@@ -23,7 +23,7 @@ class BulkDeleteAudit {
   // Call it before each step's deletes. `more`: further steps may follow.
   void begin_step(bool more) {
     if (!caller_ || audit_) return;
-    audit_ = query_interface<KvAudit>(caller_);
+    audit_ = query_interface<KvAdmission>(caller_);
     identity_ = caller_->identity();
     if (more) report(KvBulkOutcome::started);
     reported_start_ = more;
@@ -52,13 +52,13 @@ class BulkDeleteAudit {
   void report(KvBulkOutcome outcome) {
     const KvBulkDelete event{sizeof(event), outcome,          identity_.c_str(),
                              operation_,    view_of(object_), deleted_};
-    if (audit_) audit_->record(&event);
+    if (audit_) audit_->record_bulk_delete(&event);
   }
 
   KvCaller* const caller_;
   const char* const operation_;
   const std::string object_;
-  Ref<KvAudit> audit_;  // from the first step
+  Ref<KvAdmission> audit_;  // from the first step
   std::string identity_;
   uint64_t deleted_ = 0;
   bool uncertain_ = false;

@@ -109,7 +109,7 @@ class NodeMemory final : public Implements<ClientMemory> {
 Ref<ClientMemory> join_client_memory(Host* host, Object* service);
 // That option's value.
 uint64_t buffer_limit_bytes(Host* host);
-// Does nothing unless the caller, which may be null, has KvAccounting.
+// Does nothing unless the caller, which may be null, has KvAdmission.
 void charge_caller_to(Object* caller, MemoryAccount* account);
 
 }  // namespace grey

@@ -1,0 +1,16 @@
+cmake_minimum_required(VERSION 3.25)
+project(my_plugin LANGUAGES CXX)
+find_package(GreyDistributed REQUIRED)
+grey_optimize_by_default()
+enable_testing()
+
+grey_add_plugin(my_plugin ENTRY plugin.cc)
+
+# The target `package` builds a .deb and an .rpm with the version, summary and license of the
+# descriptor in plugin.cc. Before you publish them, add: MAINTAINER "Name <mail@example.org>"
+grey_package_plugin(my_plugin)
+
+# --say gives the checks a valid token.
+add_test(NAME conformance COMMAND greyctl plugin test --say example-key-for-alice
+                                  $<TARGET_FILE:my_plugin> file=${CMAKE_SOURCE_DIR}/keys.txt)
+add_test(NAME cluster COMMAND ${CMAKE_SOURCE_DIR}/cluster.sh ${CMAKE_SOURCE_DIR}/test.sh)
