@@ -166,6 +166,14 @@ plugins:
   # Default: [http]. Allowed: a list, each a plugin's name, 1 to 64 of A-Z a-z 0-9 _ - after a
   # letter. Since 0.1.
   #api: [http]
+  # The plugins that verify tokens which Grey has not issued. They are asked in order.
+  # Default: []. Allowed: a list, each a plugin's name, 1 to 64 of A-Z a-z 0-9 _ - after a letter.
+  # Since 0.5.
+  #authenticator: [jwt]
+  # The plugins that run in the background, each with the identity plugin:NAME.
+  # Default: []. Allowed: a list, each a plugin's name, 1 to 64 of A-Z a-z 0-9 _ - after a letter.
+  # Since 0.5.
+  #extension: []
   # Per-plugin options, as listed by `greyctl plugin inspect`.
   # Default: none. Allowed: a section of options for each plugin. Since 0.1.
   #options: {rocksdb: {block_cache: 1GiB}}
@@ -194,6 +202,11 @@ runtime:
   # use.
   # Default: true. Allowed: true or false. Since 0.1.
   #io_uring: true
+  # How long an event loop may be blocked before greyd exits, so that it is restarted. Time in which
+  # the disk does not respond or the machine is paused does not count. With 0s, greyd never exits
+  # for this reason.
+  # Default: 1m. Allowed: a duration from 0s to 24h, such as 150ms, 5s or 1m30s. Since 0.5.
+  #blocked_loop_timeout: 1m
 
 # Request size limits.
 limits:

@@ -97,9 +97,9 @@ const char kExample[] =
     "greyd --config /etc/grey/grey.yaml --check && greyd --config /etc/grey/grey.yaml";
 const char kEnding[] =
     "SIGTERM or SIGINT starts a graceful shutdown; a second signal exits immediately.\n"
-    "Exit status: 0 clean shutdown, 1 failure, 64 usage error, 65 corrupt data directory, 78 "
-    "invalid\n"
-    "configuration. Restarting does not fix 65 or 78. --offline uses greyctl's exit statuses.\n";
+    "Exit status: 0 clean shutdown, 1 failure, 64 usage error, 65 corrupt data directory,\n"
+    "70 blocked event loop, 78 invalid configuration. Restarting does not fix 65 or 78.\n"
+    "--offline uses greyctl's exit statuses.\n";
 
 std::span<const CommandOption> command_options() {
   return kOptions;

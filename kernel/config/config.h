@@ -89,6 +89,8 @@ struct Config {
     std::string membership;
     std::vector<std::string> metrics;
     std::vector<std::string> api;
+    std::vector<std::string> authenticator;
+    std::vector<std::string> extension;
     std::map<std::string, PluginOptions> options;  // by plugin
   };
   struct Log {
@@ -99,6 +101,7 @@ struct Config {
     std::int64_t loops = 0;  // this and the next are 0 until size_runtime() has chosen them
     std::int64_t memory_bytes = 0;
     bool io_uring = true;
+    std::int64_t blocked_loop_timeout_ms = 0;
   };
   struct Limits {
     std::int64_t key_bytes = 0;

@@ -11,7 +11,6 @@ add_library(greyd_daemon STATIC
   freed_memory.cc
   host_metrics.cc
   identity_file.cc
-  loop_watch.cc
   node_identity.cc
   notice_board.cc
   own_entry.cc
@@ -30,7 +29,7 @@ add_library(greyd_daemon STATIC
   startup_check.cc
   unix_socket.cc)
 target_link_libraries(greyd_daemon
-  PUBLIC grey::sdk grey_commit greyd_config greyd_host greyd_levels greyd_peers greyd_plugin Threads::Threads
+  PUBLIC grey::sdk grey_commit greyd_config greyd_containment greyd_host greyd_levels greyd_peers greyd_plugin Threads::Threads
   PRIVATE grey::credentials)
 target_include_directories(greyd_daemon PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 

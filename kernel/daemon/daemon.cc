@@ -52,7 +52,7 @@ Daemon::Daemon(const DaemonParts& parts)
       files_(parts.data_dir.path()),
       connections_(std::make_shared<ConnectionQuota>(parts.descriptors.clients, &log_)),
       net_(loops_, net_options()),
-      host_metrics_(metrics_, {workers_, files_, parts.log_sink, *connections_}),
+      host_metrics_(metrics_, {workers_, plugin_workers_, files_, parts.log_sink, *connections_}),
       reserve_(SpaceReserve(parts.data_dir.path()), loops_.loop(0), &workers_, metrics_.meter()),
       services_(make_services()),
       lifecycle_(loops_.loop(0), &log_) {
@@ -77,6 +77,9 @@ int Daemon::run() {
     loops_.run();
   }
   signals_.set_calls(last_signal_calls());
+  for (const std::string& plugin : plugin_workers_.busy_plugins()) {
+    log(grey::LogLevel::info, "waiting for the worker tasks of plugin " + plugin);
+  }
   log(grey::LogLevel::info, "stopped");
   return exit_status_;
 }
@@ -149,6 +152,7 @@ NodeServices Daemon::make_services() {
   services.notices = &notices_;
   services.inspection = &inspection_;
   services.keys = parts_.keys;
+  services.plugin_list = &providers_;
   services.meter = metrics_.meter();
   services.metrics_hub = metrics_.hub();
   services.log_sink = &parts_.log_sink;
@@ -200,9 +204,7 @@ void Daemon::start() {
   }
   log_addresses();
   reserve_.start();
-  if (parts_.check_plugins) {
-    loop_watch_ = std::make_unique<LoopWatch>(services_.loops, &log_);
-  }
+  start_watchdog();
   log(grey::LogLevel::info, "started");
   if (exit_status_ == 0) notify_systemd();
   if (!parts_.on_ready) return;
@@ -242,8 +244,8 @@ bool Daemon::load_plugin_at(size_t index, std::string* error) {
   const PluginEntry entry = load_plugin(file, error);
   if (!entry) return false;
   note_plugin_code(name, reinterpret_cast<const void*>(entry));
-  hosts_.push_back(std::make_unique<PluginHost>(services_, name, values_of(specs, own)));
-  grey::Ref<grey::Plugin> plugin = create_plugin(entry, hosts_.back().get(), error);
+  grey::Ref<grey::Plugin> plugin =
+      create_plugin(entry, make_host(file, values_of(specs, own)), error);
   if (!plugin) {
     *error = "plugin " + name + ": " + *error;
     return false;
@@ -291,6 +293,34 @@ bool Daemon::load_plugin_at(size_t index, std::string* error) {
   peers_ = grey::make_ref<PeerLinks>(std::move(world), std::move(links));
   services_.peers = peers_.get();
   return true;
+}
+
+grey::Host* Daemon::make_host(const PluginFile& file, ConfigValues options) {
+  const std::string name = file.descriptor.name;
+  grey::Workers* workers =
+      plugin_workers_.add(name, {.threads = worker_share(file.descriptor.kind, loops_.count()),
+                                 .queue_limit = worker_queue_limit(loops_.count())});
+  plugin_meters_.push_back(std::make_unique<PluginMeter>(name, &metrics_, &log_, &notices_));
+  hosts_.push_back(std::make_unique<PluginHost>(services_, name, std::move(options)));
+  hosts_.back()->use_own(workers, plugin_meters_.back().get());
+  return hosts_.back().get();
+}
+
+// Not earlier, because a plugin's start() may block loop 0.
+void Daemon::start_watchdog() {
+  WatchdogSetup setup;
+  for (uint32_t i = 0; i < loops_.count(); ++i) setup.loops.push_back(loops_.loop(i));
+  setup.workers = &plugin_workers_;
+  setup.log = &log_;
+  setup.notices = &notices_;
+  setup.access_disk = [directory = parts_.data_dir.path()] { write_probe_file(directory); };
+  setup.end_process = [this](const std::string& reason) {
+    say_last(reason);
+    std::_Exit(kBlocked);
+  };
+  setup.fatal_ms = static_cast<uint64_t>(parts_.config.runtime.blocked_loop_timeout_ms);
+  setup.logs_short_blocks = parts_.check_plugins;
+  watchdog_ = std::make_unique<Watchdog>(std::move(setup));
 }
 
 bool Daemon::start_peers(std::string* error) {
@@ -356,7 +386,7 @@ void Daemon::shut_down(const std::string& who, const std::string& reason) {
 
 void Daemon::begin_stop() {
   if (std::exchange(stopping_, true)) return;
-  loop_watch_.reset();
+  watchdog_.reset();
   ready_watch_.stop();
   own_entry_.stop();
   signals_.expect_end_within(kEndTimeoutMs);
@@ -379,12 +409,19 @@ void Daemon::stop_plugins() {
   lifecycle_.stop([this] { loops_.stop(); });
 }
 
-grey::Object* Daemon::interface_of(const char* interface_id) {
+grey::Object* Daemon::provider(const char* interface_id, uint32_t index, const char** name) {
   for (size_t i = 0; i < plugins_.size(); ++i) {
     grey::Object* found = provided_by(parts_.plugins[i], plugins_[i], interface_id);
-    if (found) return found;
+    if (!found || index-- != 0) continue;
+    *name = parts_.plugins[i].descriptor.name;
+    return found;
   }
   return nullptr;
+}
+
+grey::Object* Daemon::interface_of(const char* interface_id) {
+  const char* name = nullptr;
+  return provider(interface_id, 0, &name);
 }
 
 }  // namespace greyd

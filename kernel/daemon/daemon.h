@@ -8,12 +8,14 @@
 #include <vector>
 
 #include "config/config.h"
+#include "containment/plugin_meter.h"
+#include "containment/watchdog.h"
+#include "containment/worker_shares.h"
 #include "daemon/config_reload.h"
 #include "daemon/config_values.h"
 #include "daemon/data_dir.h"
 #include "daemon/freed_memory.h"
 #include "daemon/host_metrics.h"
-#include "daemon/loop_watch.h"
 #include "daemon/node_identity.h"
 #include "daemon/node_services.h"
 #include "daemon/notice_board.h"
@@ -56,7 +58,7 @@ struct DaemonParts {
   DataDir& data_dir;
   NodeIdentity& identity;
   const DescriptorBudget& descriptors;
-  bool check_plugins = false;  // see LoopWatch
+  bool check_plugins = false;  // see WatchdogSetup::logs_short_blocks
   FreedMemory::GiveBack give_back_memory = nullptr;
   std::function<void()> on_ready = nullptr;  // on loop 0, when the node first serves requests
   const ConfigFile* config_file = nullptr;   // null: the node has none
@@ -70,6 +72,7 @@ struct DaemonParts {
 class Daemon {
  public:
   static constexpr int kDamaged = 65;                  // EX_DATAERR
+  static constexpr int kBlocked = 70;                  // EX_SOFTWARE; see Watchdog
   static constexpr uint64_t kDrainTimeoutMs = 41'000;  // 30 s of it for voters that catch up
   static constexpr uint64_t kPeersTimeoutMs = 1'000;
   static constexpr uint64_t kStopTimeoutMs = 20'000;  // of all after the drain
@@ -98,7 +101,9 @@ class Daemon {
   StartFailure prepare_data();
   StartFailure start_plugins();
   bool load_plugin_at(size_t index, std::string* error);
+  grey::Host* make_host(const PluginFile& file, ConfigValues options);
   bool start_peers(std::string* error);
+  void start_watchdog();
   void log_addresses();
   void notify_systemd();
   void own_entry_found(const std::string& host);
@@ -112,9 +117,20 @@ class Daemon {
 
   // Any thread.
   void shut_down(const std::string& who, const std::string& reason);
+  grey::Object* provider(const char* interface_id, uint32_t index, const char** name);
   grey::Object* interface_of(const char* interface_id);
 
+  struct Providers final : Borrowed<grey::PluginList> {
+    explicit Providers(Daemon* owner) : daemon(owner) {}
+    grey::Object* provider(const char* interface_id, uint32_t index,
+                           const char** name) noexcept override {
+      return daemon->provider(interface_id, index, name);
+    }
+    Daemon* daemon;
+  };
+
   const DaemonParts parts_;
+  Providers providers_{this};
   const ConfigValues config_values_;
   NamedLog log_;
   std::atomic<int> exit_status_{0};
@@ -129,7 +145,9 @@ class Daemon {
   SecretFiles secrets_;  // before the workers, who look at the files
   ConfigReload config_reload_{parts_.config_file, &parts_.log_sink, &inspection_,
                               &config_status_};  // likewise
-  WorkerPool workers_;
+  std::vector<std::unique_ptr<PluginMeter>> plugin_meters_;  // likewise
+  WorkerPool workers_;                                       // the kernel's
+  WorkerShares plugin_workers_{metrics_.meter()};
   LocalFiles files_;
   const std::shared_ptr<ConnectionQuota> connections_;
   SocketNet net_;
@@ -145,7 +163,7 @@ class Daemon {
 
   OwnEntry own_entry_{loops_.loop(0), &net_, parts_.config,
                       [this](const std::string& host) { own_entry_found(host); }};
-  std::unique_ptr<LoopWatch> loop_watch_;
+  std::unique_ptr<Watchdog> watchdog_;
   bool stopping_ = false;
   bool peers_stopped_ = false;
   grey::FunctionTask peers_timeout_{[this] { stop_plugins(); }};

@@ -63,7 +63,8 @@ void HostMetrics::Followed::show(uint64_t count) {
 
 // One visit at a time: the registry sees to it.
 void HostMetrics::refresh() noexcept {
-  worker_queue_->set(static_cast<double>(parts_.workers.queued()));
+  worker_queue_->set(static_cast<double>(parts_.workers.queued() + parts_.plugin_workers.queued()));
+  parts_.plugin_workers.refresh_metrics();
   file_operations_->set(static_cast<double>(parts_.files.pending_operations()));
   restart_pending_->set(program_replaced() ? 1 : 0);
   dropped_lines_.show(parts_.log_sink.dropped());

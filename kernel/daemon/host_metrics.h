@@ -4,6 +4,7 @@
 
 #include <vector>
 
+#include "containment/worker_shares.h"
 #include "grey/glue/ref.h"
 #include "host/connection_quota.h"
 #include "host/local_files.h"
@@ -17,6 +18,7 @@ namespace greyd {
 // Whose figures are shown.
 struct HostParts {
   WorkerPool& workers;
+  WorkerShares& plugin_workers;
   LocalFiles& files;
   LogSink& log_sink;
   ConnectionQuota& connections;

@@ -34,7 +34,8 @@ TEST(HostMetrics, ShowsPluginsAndQueues) {
   LocalFiles files(dir.path());
   LogSink log_sink;
   ConnectionQuota connections(0, nullptr);
-  HostMetrics shown(metrics, {workers, files, log_sink, connections});
+  WorkerShares shares(metrics.meter());
+  HostMetrics shown(metrics, {workers, shares, files, log_sink, connections});
   PluginFile plugin;
   std::strcpy(plugin.descriptor.kind, "storage");
   std::strcpy(plugin.descriptor.name, "rocks");

@@ -11,6 +11,7 @@
 #include "grey/inspection.h"
 #include "grey/notices.h"
 #include "grey/peers.h"
+#include "grey/plugin_list.h"
 #include "grey/secrets.h"
 #include "host/log_sink.h"
 
@@ -30,6 +31,7 @@ struct NodeServices {
   grey::Notices* notices = nullptr;
   grey::HostInspection* inspection = nullptr;  // null in offline commands
   grey::Object* keys = nullptr;  // query() has the interfaces of encryption at rest; null if off
+  grey::PluginList* plugin_list = nullptr;  // null in offline commands
   grey::Peers* peers = nullptr;
   grey::Meter* meter = nullptr;
   grey::MetricsHub* metrics_hub = nullptr;

@@ -12,7 +12,7 @@ PluginHost::PluginHost(NodeServices& services, const std::string& plugin, Config
 
 grey::Object* PluginHost::query(const char* interface_id) noexcept {
   grey::Object* const extensions[] = {services_.secrets, services_.notices, services_.inspection,
-                                      services_.keys};
+                                      services_.keys, services_.plugin_list};
   for (grey::Object* extension : extensions) {
     if (grey::Object* found = extension ? extension->query(interface_id) : nullptr) return found;
   }

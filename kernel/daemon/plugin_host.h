@@ -18,10 +18,16 @@ class PluginHost : public Borrowed<grey::Host> {
   // `services` is borrowed.
   PluginHost(NodeServices& services, const std::string& plugin, ConfigValues options);
 
+  // Replaces the services that all plugins share. Call it before the plugin is created.
+  void use_own(grey::Workers* workers, grey::Meter* meter) {
+    workers_ = workers;
+    meter_ = meter;
+  }
+
   grey::Object* query(const char* interface_id) noexcept override;
   uint32_t loop_count() noexcept override;
   grey::Loop* loop(uint32_t index) noexcept override;
-  grey::Workers* workers() noexcept override { return services_.workers; }
+  grey::Workers* workers() noexcept override { return workers_ ? workers_ : services_.workers; }
   grey::Clock* clock() noexcept override { return services_.clock; }
   grey::Random* random() noexcept override { return services_.random; }
   grey::Log* log() noexcept override { return &log_; }
@@ -29,7 +35,7 @@ class PluginHost : public Borrowed<grey::Host> {
   grey::Files* files() noexcept override { return services_.files; }
   grey::Net* net() noexcept override { return services_.net; }
   grey::Peers* peers() noexcept override { return services_.peers; }
-  grey::Meter* meter() noexcept override { return services_.meter; }
+  grey::Meter* meter() noexcept override { return meter_ ? meter_ : services_.meter; }
   grey::MetricsHub* metrics_hub() noexcept override { return services_.metrics_hub; }
   grey::Object* interface_of(const char* interface_id) noexcept override;
   void identity(grey::Identity* out) noexcept override;
@@ -43,6 +49,8 @@ class PluginHost : public Borrowed<grey::Host> {
   const std::string plugin_;
   NamedLog log_;
   PluginConfig config_;
+  grey::Workers* workers_ = nullptr;
+  grey::Meter* meter_ = nullptr;
 };
 
 }  // namespace greyd

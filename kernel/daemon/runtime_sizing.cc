@@ -48,6 +48,11 @@ uint32_t worker_threads(uint32_t loops) {
   return std::clamp(loops, 4U, 64U);
 }
 
+uint32_t worker_share(std::string_view kind, uint32_t loops) {
+  const bool serves_requests = kind != "metrics" && kind != "authenticator" && kind != "extension";
+  return worker_threads(serves_requests ? loops : 1);
+}
+
 uint32_t worker_queue_limit(uint32_t loops) {
   return std::max(256 * loops, 1024U);
 }

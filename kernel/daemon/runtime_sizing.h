@@ -3,6 +3,7 @@
 #define GREY_KERNEL_DAEMON_RUNTIME_SIZING_H_
 
 #include <string>
+#include <string_view>
 
 #include "config/config.h"
 #include "host/machine_limits.h"
@@ -19,6 +20,8 @@ RuntimeSizing size_runtime(const MachineLimits& machine, Config::Runtime* runtim
 
 // Workers read from the disk for the event loops, so their number grows with the loops.
 uint32_t worker_threads(uint32_t loops);
+// The most threads of one plugin of this kind. They are started on demand.
+uint32_t worker_share(std::string_view kind, uint32_t loops);
 // Twice the reads that the KV service lets clients have in the storage engine.
 uint32_t worker_queue_limit(uint32_t loops);
 

@@ -1,8 +1,13 @@
 #include "host/loop_thread.h"
 
+#include <sys/syscall.h>
+#include <unistd.h>
+
 #include <cassert>
 #include <utility>
 
+#include "host/running_task.h"
+#include "host/signal_stack.h"
 #include "host/system_clock.h"
 
 namespace greyd {
@@ -137,9 +142,9 @@ bool LoopThread::run_inbox() {
     std::swap(inbox_, running_);
     stopping = stopping_;
   }
-  for (grey::Task* task : running_) task->run();
+  for (grey::Task* task : running_) run_task(task);
   running_.clear();
-  for (grey::Task* task : running_local_) task->run();
+  for (grey::Task* task : running_local_) run_task(task);
   running_local_.clear();
   return stopping;
 }
@@ -149,7 +154,7 @@ void LoopThread::run_phases() {
     for (auto& phase : deferred_) {
       if (phase.empty()) continue;
       std::swap(phase, running_);
-      for (grey::Task* task : running_) task->run();
+      for (grey::Task* task : running_) run_task(task);
       running_.clear();
     }
   }
@@ -157,6 +162,9 @@ void LoopThread::run_phases() {
 
 void LoopThread::run() {
   assert(!started_.load());
+  const SignalStack signal_stack;
+  thread_ = ::pthread_self();
+  thread_id_ = static_cast<pid_t>(::syscall(SYS_gettid));
   started_.store(true, std::memory_order_release);
   LoopThread* outer = std::exchange(current_loop, this);
   for (bool stopping = false; !stopping;) {

@@ -2,6 +2,9 @@
 #ifndef GREY_KERNEL_HOST_LOOP_THREAD_H_
 #define GREY_KERNEL_HOST_LOOP_THREAD_H_
 
+#include <pthread.h>
+#include <sys/types.h>
+
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -61,6 +64,11 @@ class LoopThread final : public Borrowed<grey::Loop> {
   void assert_usable_here();
 
   uint64_t turns() const { return turns_.load(std::memory_order_relaxed); }  // any thread
+  // Whether it runs, and is not waiting for events. Any thread.
+  bool is_working() const { return started_ && !ended_ && !asleep_; }
+  // Valid once is_working() has returned true.
+  pthread_t thread() const { return thread_; }
+  pid_t thread_id() const { return thread_id_; }
 
  private:
   class TimerImpl;
@@ -82,6 +90,8 @@ class LoopThread final : public Borrowed<grey::Loop> {
   std::vector<grey::Task*> local_;  // posted by this loop itself
   std::vector<grey::Task*> running_;
   std::vector<grey::Task*> running_local_;
+  pthread_t thread_{};
+  pid_t thread_id_ = 0;
   std::atomic<bool> started_{false};
   std::atomic<bool> ended_{false};
   std::atomic<uint64_t> turns_{0};

@@ -1,6 +1,7 @@
 #include "host/metric_registry.h"
 
 #include <algorithm>
+#include <string_view>
 
 #include "host/metric_series.h"
 
@@ -62,6 +63,38 @@ MetricRegistry::Family& MetricRegistry::family(grey::MetricKind kind, const char
     }
   }
   return *family;
+}
+
+// A histogram NAME is exported as NAME_bucket, NAME_sum and NAME_count, with the label `le`.
+bool MetricRegistry::collides_with_histogram(const Request& request) const {
+  const auto is_histogram = [this](std::string_view name) {
+    const auto found = families_.find(std::string(name));
+    return found != families_.end() && found->second->kind == grey::MetricKind::histogram;
+  };
+  const std::string_view name = request.name;
+  const bool wants_histogram = request.kind == grey::MetricKind::histogram;
+  if (families_.contains(request.name)) {
+    const std::string_view labels = request.labels;
+    return is_histogram(name) &&
+           (labels.starts_with("le=\"") || labels.find("\",le=\"") != labels.npos);
+  }
+  constexpr std::string_view kSuffixes[] = {"_bucket", "_sum", "_count"};
+  return std::ranges::any_of(kSuffixes, [&](std::string_view suffix) {
+    if (wants_histogram && families_.contains(std::string(name).append(suffix))) return true;
+    return name.ends_with(suffix) && is_histogram(name.substr(0, name.size() - suffix.size()));
+  });
+}
+
+MetricRegistry::Acquired MetricRegistry::acquire(const Request& request) {
+  const std::lock_guard lock(families_mutex_);
+  if (collides_with_histogram(request)) return {.has_conflict = true};
+  const auto existing = families_.find(request.name);
+  const bool is_new =
+      existing == families_.end() || !existing->second->entries.contains(request.labels);
+  if (is_new && !request.may_create) return {};
+  Family& found =
+      family(request.kind, request.name, request.help, request.bounds, request.bound_count);
+  return {found.acquire(request.labels, request.is_permanent), is_new};
 }
 
 grey::Object* MetricRegistry::MeterFace::query(const char* interface_id) noexcept {

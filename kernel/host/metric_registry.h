@@ -30,6 +30,26 @@ class MetricRegistry {
   grey::Meter* meter() { return &meter_; }
   grey::MetricsHub* hub() { return &hub_; }
 
+  // The arguments of Meter::instrument().
+  struct Request {
+    grey::MetricKind kind;
+    const char* name;
+    const char* help;
+    const char* labels;
+    const double* bounds;
+    uint32_t bound_count;
+    bool is_permanent;
+    bool may_create;
+  };
+  struct Acquired {
+    grey::Instrument* instrument = nullptr;  // with a reference for the caller
+    bool is_new = false;
+    bool has_conflict = false;
+  };
+  // Like Meter::instrument(), but it returns no instrument if the series is missing and may not be
+  // created, or if its lines would collide with those of a histogram.
+  Acquired acquire(const Request& request);
+
  private:
   struct Family;
 
@@ -72,6 +92,7 @@ class MetricRegistry {
   // Needs families_mutex_.
   Family& family(grey::MetricKind kind, const char* name, const char* help, const double* bounds,
                  uint32_t bound_count);
+  bool collides_with_histogram(const Request& request) const;  // likewise
 
   MeterFace meter_{*this};
   TransientFace transient_{*this};

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "host/running_task.h"
+
 namespace greyd {
 
 bool TimerQueue::before(const TimerEntry* a, const TimerEntry* b) {
@@ -67,7 +69,7 @@ void TimerQueue::run_due(uint64_t now_ns) {
   while (!heap_.empty() && heap_.front()->deadline_ns <= now_ns) {
     TimerEntry* entry = heap_.front();
     cancel(entry);
-    entry->task->run();  // may free the entry
+    run_task(entry->task);  // may free the entry
   }
   earliest_ns_ = 0;
 }

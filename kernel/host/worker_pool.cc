@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "grey/common/thread_priority.h"
+#include "host/running_task.h"
+#include "host/signal_stack.h"
 #include "host/thread_name.h"
 
 namespace greyd {
@@ -64,9 +66,11 @@ grey::Task* WorkerPool::take(size_t* next_queue) {
 void WorkerPool::work() {
   name_this_thread(options_.thread_name);
   grey::lower_thread_priority();
+  const SignalStack signal_stack;
   size_t next_queue = 0;
   while (grey::Task* task = take(&next_queue)) {
-    task->run();
+    run_task(task);
+    finished_.fetch_add(1, std::memory_order_relaxed);
     --unfinished_;
   }
 }

@@ -36,6 +36,9 @@ class WorkerPool final : public Borrowed<grey::Workers> {
 
   // Tasks that wait. Any thread.
   size_t queued() const { return queued_; }
+  // Tasks that wait or run, and tasks that have run. Any thread.
+  size_t unfinished() const { return unfinished_; }
+  uint64_t finished() const { return finished_.load(std::memory_order_relaxed); }
 
  private:
   struct Queue {
@@ -55,6 +58,7 @@ class WorkerPool final : public Borrowed<grey::Workers> {
   sem_t wakeups_{};
   std::atomic<size_t> queued_{0};
   std::atomic<size_t> unfinished_{0};  // queued or running
+  std::atomic<uint64_t> finished_{0};
   std::atomic<size_t> started_{0};     // threads
   std::mutex threads_mutex_;           // guards the rest
   std::vector<std::thread> threads_;

@@ -3,6 +3,7 @@
 #include <execinfo.h>
 #include <link.h>
 #include <sys/uio.h>
+#include <ucontext.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +12,8 @@
 #include <cstdint>
 #include <cstring>
 #include <iterator>
+
+#include "host/running_task.h"
 
 namespace greyd {
 namespace {
@@ -33,8 +36,38 @@ iovec part(const char* text) {
   return {const_cast<char*>(text), std::strlen(text)};
 }
 
-void on_fatal(int signal_number) {
+const char* plugin_at(const void* place) {
+  const auto address = reinterpret_cast<uintptr_t>(place);
+  for (size_t code = 0; code < code_count; ++code) {
+    if (address >= codes[code].begin && address < codes[code].end) return codes[code].plugin;
+  }
+  return nullptr;
+}
+
+// After a call through a bad function pointer, the unwinder would fault at that address too. This
+// makes it start at the caller.
+void skip_bad_call([[maybe_unused]] const siginfo_t& info, [[maybe_unused]] mcontext_t* registers) {
+  [[maybe_unused]] const auto address = reinterpret_cast<uintptr_t>(info.si_addr);
+  if (info.si_signo != SIGSEGV || info.si_code <= 0) return;
+#if defined(__x86_64__)
+  greg_t* const values = registers->gregs;
+  if (static_cast<uintptr_t>(values[REG_RIP]) != address) return;
+  values[REG_RIP] = *reinterpret_cast<const greg_t*>(values[REG_RSP]) - 1;
+  values[REG_RSP] += sizeof(greg_t);
+#elif defined(__aarch64__)
+  if (registers->pc == address) registers->pc = registers->regs[30] - 4;
+#endif
+}
+
+void on_fatal(int signal_number, siginfo_t* info, void* context) {
+  mcontext_t* registers = &static_cast<ucontext_t*>(context)->uc_mcontext;
+  skip_bad_call(*info, registers);
   const char* plugin = plugin_on_stack();
+  void* frames[kMostFrames];
+  const int frame_count = ::backtrace(frames, kMostFrames);
+  const iovec heading = part("greyd: backtrace (resolve it with addr2line -Cfe FILE OFFSET):\n");
+  (void)!::writev(STDERR_FILENO, &heading, 1);
+  ::backtrace_symbols_fd(frames, frame_count, STDERR_FILENO);
   const char* reason = signal_texts[signal_number];
   // Whoever reads along finds the whole sentence or nothing: it is written at once.
   iovec parts[] = {part("greyd: "),
@@ -78,12 +111,9 @@ const char* plugin_on_stack() {
   void* frames[kMostFrames];
   const int count = ::backtrace(frames, kMostFrames);
   for (int i = 0; i < count; ++i) {
-    const auto address = reinterpret_cast<uintptr_t>(frames[i]);
-    for (size_t code = 0; code < code_count; ++code) {
-      if (address >= codes[code].begin && address < codes[code].end) return codes[code].plugin;
-    }
+    if (const char* plugin = plugin_at(frames[i])) return plugin;
   }
-  return nullptr;
+  return plugin_at(running_task_table);
 }
 
 void tell_fatal_signals() {
@@ -93,8 +123,8 @@ void tell_fatal_signals() {
   void* frame;
   (void)::backtrace(&frame, 1);  // the first call allocates
   struct sigaction action {};
-  action.sa_handler = on_fatal;
-  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_NODEFER);
+  action.sa_sigaction = on_fatal;
+  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_NODEFER | SA_SIGINFO | SA_ONSTACK);
   for (const int signal_number : kFatal) {
     signal_texts[signal_number] = ::strsignal(signal_number);
     ::sigaction(signal_number, &action, nullptr);

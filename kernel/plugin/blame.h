@@ -10,12 +10,12 @@ namespace greyd {
 // The code around `address` is the plugin's. Loop 0, before other threads may need it.
 void note_plugin_code(const std::string& plugin, const void* address);
 
-// The plugin whose function is innermost on the calling thread's stack, or null. Can be called in a
-// signal handler.
+// The plugin whose function is innermost on the calling thread's stack, or else the one whose task
+// it runs, or null. Can be called in a signal handler.
 const char* plugin_on_stack();
 
-// From now on a fatal signal is told on standard error, with the plugin it came from, before the
-// process ends by it.
+// From now on a fatal signal is told on standard error, with a backtrace and the plugin it came
+// from, before the process ends by it.
 void tell_fatal_signals();
 
 }  // namespace greyd

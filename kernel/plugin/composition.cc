@@ -6,6 +6,7 @@
 
 #include "config/config_keys.h"
 #include "config/suggestion.h"
+#include "grey/authenticator.h"
 #include "grey/encryption.h"
 #include "grey/transport.h"
 #include "plugin/dependency_order.h"
@@ -92,6 +93,12 @@ class Composer {
                               grey::Transport::kInterfaceId + ": install another");
       return;
     }
+    if (request.kind == "authenticator" &&
+        !provides(*found[0], grey::Authenticator::kInterfaceId)) {
+      report(request.key, found[0]->path + " is an authenticator that does not provide " +
+                              grey::Authenticator::kInterfaceId + ": install another");
+      return;
+    }
     if (request.kind == "transport") check_encryption(request, *found[0]);
     if (!config_.security.encryption.key_provider.empty()) check_at_rest(request, *found[0]);
     result_.plugins.push_back(*found[0]);
@@ -169,9 +176,10 @@ class Composer {
       // An installed plugin that is not chosen may keep its options in the file.
       const bool is_chosen = plugin != nullptr;
       if (!plugin) plugin = registry_.find_name(name);
-      if (plugin && !is_chosen && std::strcmp(plugin->descriptor.kind, "api") == 0) {
-        result_.warnings.push_back("plugins.options." + name +
-                                   " has no effect: plugins.api does not include " + name);
+      const std::string kind = plugin ? plugin->descriptor.kind : "";
+      if (!is_chosen && (kind == "api" || kind == "authenticator" || kind == "extension")) {
+        result_.warnings.push_back("plugins.options." + name + " has no effect: plugins." + kind +
+                                   " does not include " + name);
       }
       if (plugin && is_key_provider(*plugin) && config_.security.encryption.key_provider.empty()) {
         result_.warnings.push_back("plugins.options." + name +
@@ -263,9 +271,15 @@ std::vector<PluginRequest> requested_plugins(const Config& config) {
   for (const std::string& name : config.plugins.metrics) {
     requests.push_back({"metrics", name, "plugins.metrics"});
   }
+  for (const std::string& name : config.plugins.authenticator) {
+    requests.push_back({"authenticator", name, "plugins.authenticator"});
+  }
   requests.push_back({"service", service_plugin(), "plugins.path"});
   for (const std::string& name : config.plugins.api) {
     requests.push_back({"api", name, "plugins.api"});
+  }
+  for (const std::string& name : config.plugins.extension) {
+    requests.push_back({"extension", name, "plugins.extension"});
   }
   if (const std::string& name = config.security.encryption.key_provider; !name.empty()) {
     requests.push_back({"key_provider", name, "security.encryption.key_provider"});

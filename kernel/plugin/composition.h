@@ -17,7 +17,8 @@ struct PluginRequest {
 };
 
 // What `config` asks for: one transport, consensus engine, storage engine, membership and service,
-// any number of metrics exporters and client APIs, and at most one key provider.
+// any number of metrics exporters, authenticators, client APIs and extensions, and at most one key
+// provider.
 std::vector<PluginRequest> requested_plugins(const Config& config);
 
 // The plugins that a node is made of, in the order in which they are started; or everything that is

@@ -164,6 +164,9 @@ std::string descriptor_problem(const grey::PluginDescriptor& descriptor) {
   if (std::strcmp(descriptor.kind, "key_provider") == 0 && !needs_of(descriptor).empty()) {
     return "is a key provider that needs other interfaces, but it starts before all other plugins";
   }
+  if (std::strcmp(descriptor.kind, "authenticator") == 0 && !needs_of(descriptor).empty()) {
+    return "is an authenticator that needs other interfaces, but it starts before the service";
+  }
   if (descriptor.version[0] == '\0') return "has a plugin descriptor without a version";
   if (std::string problem = flags_problem(descriptor.flags, descriptor.kind); !problem.empty()) {
     return problem;

@@ -182,8 +182,9 @@ Preflight preflight_file(const std::string& path, uid_t uid) {
 }
 
 int kind_rank(std::string_view kind) {
-  constexpr std::string_view kinds[] = {"key_provider", "transport", "consensus", "storage",
-                                        "membership",   "metrics",   "service",   "api"};
+  constexpr std::string_view kinds[] = {"key_provider", "transport", "consensus",     "storage",
+                                        "membership",   "metrics",   "authenticator", "service",
+                                        "api",          "extension"};
   for (int rank = 0; rank < static_cast<int>(std::size(kinds)); ++rank) {
     if (kinds[rank] == kind) return rank;
   }

@@ -33,7 +33,8 @@ Preflight preflight_file(const std::string& path, uid_t uid);
 std::string sdk_problem(uint16_t major, uint16_t minor);
 
 // The kinds of plugins there are, in the order in which they are started if nothing else decides:
-// key_provider, transport, consensus, storage, membership, metrics, service, api. -1 for others.
+// key_provider, transport, consensus, storage, membership, metrics, authenticator, service, api,
+// extension. -1 for others.
 int kind_rank(std::string_view kind);
 
 }  // namespace greyd

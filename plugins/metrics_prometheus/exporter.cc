@@ -15,7 +15,7 @@ constexpr size_t kFewVisitors = 4;    // of one, however many loops there are
 Exporter::Exporter(Host* host)
     : PluginBase(host), face_(this, *this), server_(host, [this](Stream* stream) {
         const size_t most = std::max(kMostVisitors / this->host()->loop_count(), kFewVisitors);
-        return admit(server_, most, text_maker_.get(), kv_, stream);
+        return admit(server_, most, text_maker_.get(), kv_, stream, this->host());
       }) {
   expose(MetricsExporter::kInterfaceId, &face_);
 }

@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "grey/glue/blocked_loop.h"
+
 namespace grey::prometheus {
 namespace {
 
@@ -69,13 +71,19 @@ void Visitor::ask() {
   if (!known) return refuse("404 Not Found");
   if (method != beast::verb::get && !head_only_) return refuse("405 Method Not Allowed");
   if (path == "/readyz") return ask_readiness(target.substr(path.size()));
-  if (path == "/healthz") {
-    return answer("200 OK", kJson, Buffer::copy_of(view_of("{\"alive\":true}\n")));
-  }
+  if (path == "/healthz") return report_liveness();
   source_->ask(loop(), [weak = weak_from_this()](const Buffer& text) {
     const auto self = weak.lock();
     if (self) static_cast<Visitor&>(*self).answer("200 OK", kMetricsText, text);
   });
+}
+
+void Visitor::report_liveness() {
+  const auto blocked = find_blocked_loop(host_);
+  if (blocked && !blocked->waits_for_disk) {
+    return answer("503 Service Unavailable", kJson, Buffer::copy_of("{\"alive\":false}\n"));
+  }
+  answer("200 OK", kJson, Buffer::copy_of("{\"alive\":true}\n"));
 }
 
 void Visitor::ask_readiness(std::string_view query) {
@@ -105,7 +113,7 @@ void Visitor::check_time(uint64_t now_ns) {
 }
 
 std::shared_ptr<Visitor> admit(Server& house, size_t most, TextSource* source, KvService* kv,
-                               Stream* stream) {
+                               Stream* stream, Host* host) {
   const auto there = house.sessions(stream->loop());
   if (there.size() >= most) {
     const auto leaves =
@@ -114,7 +122,7 @@ std::shared_ptr<Visitor> admit(Server& house, size_t most, TextSource* source, K
         });
     (*leaves)->give_up();
   }
-  return std::make_shared<Visitor>(source, kv, stream);
+  return std::make_shared<Visitor>(source, kv, stream, host);
 }
 
 }  // namespace grey::prometheus

@@ -23,9 +23,9 @@ class Visitor final : public ServerSession {
   static constexpr uint64_t kKeptNs = 100'000'000;  // in a crowd, without asking
   static constexpr size_t kMaxHeadBytes = 8 << 10;
 
-  // `source` and `kv` are borrowed. Without `kv` there is no /readyz.
-  Visitor(TextSource* source, KvService* kv, Stream* stream)
-      : ServerSession(stream), source_(source), kv_(kv), since_ns_(loop()->now_ns()) {}
+  // The pointers are borrowed. Without `kv` there is no /readyz; `host` may be null too.
+  Visitor(TextSource* source, KvService* kv, Stream* stream, Host* host)
+      : ServerSession(stream), source_(source), kv_(kv), host_(host), since_ns_(loop()->now_ns()) {}
 
   // In a full house: who has been there for a while without asking goes first, then who does not
   // take its answer, then who has not asked so far.
@@ -46,6 +46,7 @@ class Visitor final : public ServerSession {
   class ReadinessQuery;
 
   void ask();
+  void report_liveness();
   void ask_readiness(std::string_view query);
   // Both answer and close.
   using ServerSession::refuse;
@@ -54,6 +55,7 @@ class Visitor final : public ServerSession {
 
   TextSource* const source_;
   KvService* const kv_;
+  Host* const host_;
   uint64_t since_ns_;  // it has come, or been answered
   std::string head_;
   bool asked_ = false;
@@ -64,7 +66,7 @@ class Visitor final : public ServerSession {
 // A new visitor, on its loop. When it comes to a full house, of `most` others, the most dispensable
 // one gives way, and of several the one that was heard longest ago.
 std::shared_ptr<Visitor> admit(Server& house, size_t most, TextSource* source, KvService* kv,
-                               Stream* stream);
+                               Stream* stream, Host* host = nullptr);
 
 }  // namespace grey::prometheus
 
