@@ -28,7 +28,7 @@ class BearerToken {
   // empty or malformed may be in the middle of a replacement, and changes nothing.
   bool reread();
 
-  static constexpr size_t kMaxFileBytes = 4096;
+  static constexpr size_t kMaxFileBytes = 20 << 10;  // an external token may have 16 KiB
 
  private:
   std::string secret_;

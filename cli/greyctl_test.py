@@ -597,7 +597,8 @@ class PluginAndConfigTest(NodeTest):
     def test_a_new_plugin_has_its_name_everywhere(self):
         with tempfile.TemporaryDirectory() as folder:
             made = os.path.join(folder, "my_own")
-            for kind in ("storage", "api", "metrics", "transport", "membership", "consensus", "key_provider"):
+            for kind in ("storage", "api", "metrics", "transport", "membership", "consensus", "key_provider",
+                         "authenticator", "extension"):
                 self.run_ok("plugin", "new", kind, "my_own", cwd=folder)
                 for path, _, names in os.walk(made):
                     for name in names:

@@ -266,32 +266,38 @@ Command access_token_revoke_command() {
 }
 
 Command access_grant_command() {
-  return {.words = {"access", "grant"},
-          .arguments = "cert:NAME|anonymous --role ROLE",
-          .min_arguments = 1,
-          .max_arguments = 1,
-          .summary = "Grant roles to a client certificate or to anonymous clients",
-          .details =
-              "Adds to the roles that the identity already has. cert:NAME is a client whose TLS\n"
-              "certificate has that name; cert:*.example.com matches any name below that\n"
-              "domain. anonymous is a client without credentials.",
-          .flags = {{.name = "role",
-                     .value = "ROLE",
-                     .help = "role to grant; required, repeatable",
-                     .repeatable = true}},
-          .examples = {{"greyctl access grant cert:shop.example.com --role shop",
-                        "authorize a client certificate"},
-                       {"greyctl access grant 'cert:*.example.com' --role reader",
-                        "authorize every name below a domain"},
-                       {"greyctl access grant anonymous --role monitor",
-                        "allow monitoring without credentials"}},
-          .run = access_grant};
+  return {
+      .words = {"access", "grant"},
+      .arguments = "IDENTITY --role ROLE",
+      .min_arguments = 1,
+      .max_arguments = 1,
+      .summary = "Grant roles to a certificate, user, group, plugin or anonymous",
+      .details =
+          "Adds to the roles that the identity already has. cert:NAME is a client whose TLS\n"
+          "certificate has that name; cert:*.example.com matches any name below that\n"
+          "domain. user:NAME and group:NAME come from an authenticator plugin, such as jwt,\n"
+          "and are case-sensitive. plugin:NAME is an extension. anonymous is a client\n"
+          "without credentials.",
+      .flags = {{.name = "role",
+                 .value = "ROLE",
+                 .help = "role to grant; required, repeatable",
+                 .repeatable = true}},
+      .examples = {{"greyctl access grant cert:shop.example.com --role shop",
+                    "authorize a client certificate"},
+                   {"greyctl access grant 'cert:*.example.com' --role reader",
+                    "authorize every name below a domain"},
+                   {"greyctl access grant group:operators --role admin",
+                    "authorize a group of the identity provider"},
+                   {"greyctl access grant plugin:my_feed --role reader", "authorize an extension"},
+                   {"greyctl access grant anonymous --role monitor",
+                    "allow monitoring without credentials"}},
+      .run = access_grant};
 }
 
 Command access_grants_command() {
   return {.words = {"access", "grants"},
           .arguments = "",
-          .summary = "List the roles granted to certificates and anonymous clients",
+          .summary = "List the roles that are granted to identities",
           .details = "The roles of tokens are shown by 'greyctl access token list'.",
           .flags = {},
           .examples = {{"greyctl access grants", "show all grants"}},
@@ -301,10 +307,10 @@ Command access_grants_command() {
 Command access_revoke_command() {
   return {
       .words = {"access", "revoke"},
-      .arguments = "cert:NAME|anonymous",
+      .arguments = "IDENTITY",
       .min_arguments = 1,
       .max_arguments = 1,
-      .summary = "Revoke roles from a client certificate or from anonymous clients",
+      .summary = "Revoke roles from a certificate, user, group, plugin or anonymous",
       .details =
           "Exits 4 if the grant does not exist. To revoke a token, use\n"
           "'greyctl access token revoke'.",

@@ -58,6 +58,11 @@ int access_status(Context& context) {
 void print_access_caller(Context& context, const json::value& caller) {
   FieldList list;
   list.add("Identity", field(caller, "identity"));
+  std::string groups;
+  for (const json::value& group : array_field(caller, "groups")) {
+    if (group.is_string()) groups.append(groups.empty() ? "" : ", ").append(group.get_string());
+  }
+  if (!groups.empty()) list.add("Groups", groups);
   list.add("Roles", role_names_text(caller));
   list.add("Admin", boolean_field(caller, "admin"));
   list.add("Read", key_prefixes_text(caller, "read"));

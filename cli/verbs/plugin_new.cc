@@ -14,28 +14,21 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kKinds[] = {"storage",    "api",       "metrics",     "transport",
-                                  "membership", "consensus", "key_provider"};
+constexpr const char* kKinds[] = {"storage",      "api",           "metrics",
+                                  "transport",    "membership",    "consensus",
+                                  "key_provider", "authenticator", "extension"};
 constexpr size_t kLongestName = 31;  // what a descriptor has room for
 constexpr const char* kTargetsOfCMake[] = {"all", "clean", "help", "install", "package", "test"};
 // Only those that are valid plugin names; see docs/formats/data-directory.md.
 constexpr const char* kDataDirEntries[] = {"identity", "keyring", "quarantine", "reserve",
                                            "service_kv"};
 // Each is KIND_NAME, and is installed as KIND_NAME.so.
-constexpr std::string_view kShippedPlugins[] = {"api_etcd",
-                                                "api_http",
-                                                "api_resp",
-                                                "consensus_raft",
-                                                "key_provider_command",
-                                                "key_provider_file",
-                                                "membership_swim",
-                                                "metrics_prometheus",
-                                                "service_kv",
-                                                "storage_lmdb",
-                                                "storage_memory",
-                                                "storage_rocksdb",
-                                                "transport_tcp",
-                                                "transport_tls"};
+constexpr std::string_view kShippedPlugins[] = {
+    "api_etcd",          "api_http",        "api_resp",
+    "authenticator_jwt", "consensus_raft",  "key_provider_command",
+    "key_provider_file", "membership_swim", "metrics_prometheus",
+    "service_kv",        "storage_lmdb",    "storage_memory",
+    "storage_rocksdb",   "transport_tcp",   "transport_tls"};
 
 // Installed beside the programs; the package of plugin authors has it.
 fs::path template_folder() {
@@ -111,7 +104,7 @@ int plugin_new(Context& context) {
   if (std::find(std::begin(kKinds), std::end(kKinds), kind) == std::end(kKinds)) {
     throw Failure(kUsage, "no template for plugin kind '" + escape_for_display(kind) +
                               "' (available: storage, api, metrics, transport, membership, "
-                              "consensus, key_provider)");
+                              "consensus, key_provider, authenticator, extension)");
   }
   if (name.size() > kLongestName ||
       !std::regex_match(name, std::regex("[a-z][a-z0-9]*(_[a-z0-9]+)*"))) {
@@ -149,7 +142,9 @@ int plugin_new(Context& context) {
 
 Command plugin_new_command() {
   return {.words = {"plugin", "new"},
-          .arguments = "storage|api|metrics|transport|membership|consensus|key_provider NAME",
+          .arguments =
+              "storage|api|metrics|transport|membership|consensus|key_provider|authenticator|"
+              "extension NAME",
           .min_arguments = 2,
           .max_arguments = 2,
           .summary = "Create a plugin project from a template",
@@ -163,7 +158,9 @@ Command plugin_new_command() {
                        {"greyctl plugin new membership my_detector",
                         "a failure detector with a static member list and heartbeats"},
                        {"greyctl plugin new consensus my_log", "a durable single-replica log"},
-                       {"greyctl plugin new key_provider my_keys", "a source of master keys"}},
+                       {"greyctl plugin new key_provider my_keys", "a source of master keys"},
+                       {"greyctl plugin new authenticator my_sign_in", "API keys from a file"},
+                       {"greyctl plugin new extension my_feed", "a change feed"}},
           .run = plugin_new};
 }
 

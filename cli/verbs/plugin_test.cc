@@ -42,11 +42,11 @@ Command plugin_test_command() {
       .details =
           "Each check runs in its own process and empty directory. A failure reports the\n"
           "violated SDK rule and how to reproduce it. OPTION=VALUE sets a plugin option.\n"
-          "Transport, membership and consensus plugins run on simulated machines, API and\n"
-          "metrics plugins in a separate greyd. A check that needs more replicas than a\n"
-          "consensus plugin supports is skipped, with the reason. Exits 1 if a check fails,\n"
-          "2 if the arguments or the plugin file are invalid, and 0 otherwise. Requires the\n"
-          "package grey-distributed-dev.\n"
+          "Transport, membership and consensus plugins run on simulated machines. API,\n"
+          "metrics, authenticator and extension plugins run in a separate greyd. A check\n"
+          "that needs more replicas than a consensus plugin supports is skipped, with the\n"
+          "reason. Exits 1 if a check fails, 2 if the arguments or the plugin file are\n"
+          "invalid, and 0 otherwise. Requires the package grey-distributed-dev.\n"
           "\n"
           "An API plugin's access control, rate limits, quotas, metrics and memory\n"
           "accounting are checked with the sample requests that it embeds, or with those of\n"
@@ -63,7 +63,8 @@ Command plugin_test_command() {
            {.name = "volatile", .value = "", .help = "the engine does not persist data"},
            {.name = "say",
             .value = "TEXT",
-            .help = "sample request for an API plugin; \\n is a newline"},
+            .help = "sample request for an API plugin, or a valid token for\n"
+                    "an authenticator; \\n is a newline"},
            {.name = "say-read", .value = "TEXT", .help = "sample read, such as 'GET {key}\\n'"},
            {.name = "say-write",
             .value = "TEXT",
@@ -79,6 +80,8 @@ Command plugin_test_command() {
                    {"greyctl plugin test --only views ./my_engine.so", "a single check"},
                    {"greyctl plugin test --say 'GET key\\n' ./my_protocol.so",
                     "an API plugin, with a sample request"},
+                   {"greyctl plugin test --say test-key ./my_sign_in.so file=keys.txt",
+                    "an authenticator, with a valid token"},
                    {"greyctl plugin test --seed 7 ./my_consensus.so",
                     "a consensus plugin; the seed determines every fault"},
                    {"greyctl plugin test --times 100 ./my_engine.so cache=1MiB",

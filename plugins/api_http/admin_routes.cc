@@ -5,6 +5,7 @@
 #include "document_exchange.h"
 #include "grey/common/base64.h"
 #include "grey/common/text.h"
+#include "grey/glue/blocked_loop.h"
 #include "grey/plugin.h"
 
 namespace grey::http {
@@ -25,7 +26,9 @@ ExchangePtr act_with(Call& call, const boost::json::object& arguments) {
   return act(call, boost::json::serialize(arguments));
 }
 
-ExchangePtr report_alive(Call& /*call*/) {
+ExchangePtr report_alive(Call& call) {
+  const auto blocked = find_blocked_loop(call.context->host);
+  if (blocked && !blocked->waits_for_disk) return fixed(json_response(503, "{\"alive\":false}\n"));
   return fixed(json_response(200, "{\"alive\":true}\n"));
 }
 

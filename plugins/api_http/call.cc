@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "grey/common/client_identity.h"
+
 namespace grey::http {
 namespace {
 
@@ -37,6 +39,16 @@ ExchangePtr key_too_large(const Call& call) {
   return fixed(error_response(
       413, "too_large",
       "the key is larger than " + std::to_string(call.context->max_key_bytes) + " bytes"));
+}
+
+ExchangePtr Call::check_permission(KvPermission permission, const char* name, bool is_final,
+                                   std::string_view key) {
+  if (permission != KvPermission::none && context->sign_in && context->sign_in->is_pending() != 0) {
+    deferred_checks.push_back({permission, name, is_final, std::string(key)});
+    return nullptr;
+  }
+  const auto denial = grey::check_permission(context->caller, permission, name, is_final, key);
+  return denial ? fixed(kv_error_response(denial->code, denial->message)) : nullptr;
 }
 
 bool Call::check_query(std::string_view known) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "exchange.h"
 #include "preconditions.h"
@@ -32,7 +33,11 @@ struct Call {
   uint64_t timeout_ms = 5000;
   KeyStates if_match = {};
   KeyStates if_none_match = {};
+  std::vector<DeferredCheck> deferred_checks = {};
 
+  // Returns the denial, or null. While the client's token is being verified, it defers the check.
+  ExchangePtr check_permission(KvPermission permission, const char* name, bool is_final,
+                               std::string_view key);
   // Every query name must be one of the words in `known`: a misspelt one must not be ignored.
   bool check_query(std::string_view known);
   bool read_timeout();

@@ -6,7 +6,6 @@
 
 #include "grey/common/client_identity.h"
 #include "grey/common/memory_budget.h"
-#include "grey/kv_superseded.h"
 
 namespace grey::http {
 namespace {
@@ -40,9 +39,12 @@ const std::shared_ptr<const ApiContext>& ConnectionIdentity::context_for(
   if (shared_->access) {
     context->owner = sign_in(shared_->access, stream, bearer_token(authorization));
     charge_caller_to(context->owner.get(), memory_);
-    if (const auto code = query_interface<KvQuotaCode>(context->owner.get())) code->enable();
+    if (const auto admission = query_interface<KvAdmission>(context->owner.get())) {
+      admission->enable_quota_code();
+    }
     // The interfaces share the caller's lifetime.
     context->caller = context->owner.get();
+    context->sign_in = query_interface<KvSignIn>(context->caller).get();
     context->kv = query_interface<KvService>(context->caller).get();
     context->txns = query_interface<KvTransactions>(context->caller).get();
     context->backups = query_interface<KvBackups>(context->caller).get();

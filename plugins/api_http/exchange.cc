@@ -2,6 +2,9 @@
 
 #include <cassert>
 
+#include "grey/common/client_identity.h"
+#include "grey/glue/sign_in.h"
+
 namespace grey::http {
 
 void Exchange::begin(ExchangeOwner* owner) {
@@ -9,10 +12,24 @@ void Exchange::begin(ExchangeOwner* owner) {
   begun_ = true;
   owner_ = owner;
   self_ = shared_from_this();
+  if (!deferred_checks.empty()) {
+    return after_sign_in(bound_context->caller, [self = self_] { self->run_after_checks(); });
+  }
   if (!owner->sheds(*this)) return run();
   finish(error_response(429, "busy",
                         "the node is overloaded, and this request waited too long in its "
                         "pipeline; it was not run. Retry later"));
+}
+
+void Exchange::run_after_checks() {
+  if (done_) return;  // it was interrupted
+  if (!owner_) return finish(error_response(503, "starting", "the connection is closed"));
+  for (const DeferredCheck& check : deferred_checks) {
+    const auto denial = check_permission(bound_context->caller, check.permission, check.operation,
+                                         check.is_final, check.key);
+    if (denial) return finish(kv_error_response(denial->code, denial->message));
+  }
+  run();
 }
 
 void Exchange::finish(Response response) {

@@ -19,6 +19,7 @@
 #include "grey/kv_backup.h"
 #include "grey/kv_leases.h"
 #include "grey/kv_namespaces.h"
+#include "grey/kv_sign_in.h"
 #include "grey/kv_transactions.h"
 #include "grey/kv_watch.h"
 #include "grey/memory_account.h"
@@ -41,6 +42,7 @@ struct ApiContext {
   KvAccess* access = nullptr;    // null: the service has no access control
   KvLatency* latency = nullptr;  // null: the service takes no reports
   KvCaller* caller = nullptr;    // in a copy: the client, to which the interfaces above are bound
+  KvSignIn* sign_in = nullptr;   // in a copy: that client's, if the service has one
   Ref<MemoryAccount> memory;     // in a copy: the connection's
   KvNamespaces* namespaces = nullptr;  // null: the service reports no feature level
   uint64_t max_key_bytes = 32 << 10;
@@ -52,6 +54,14 @@ struct ApiContext {
   bool plus_is_space = false;  // in queries
   std::span<const std::shared_ptr<WatchMemory>> watch_memory;  // by loop
   uint64_t watch_write_timeout_ns = 60'000'000'000;
+};
+
+// A permission check that must wait until the client's token has been verified.
+struct DeferredCheck {
+  KvPermission permission;
+  const char* operation;
+  bool is_final;
+  std::string key;
 };
 
 class Exchange;
@@ -100,6 +110,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   bool conflicts_with(const Exchange& earlier) const;
 
   std::shared_ptr<const ApiContext> bound_context;  // keeps the one it was routed with alive
+  std::vector<DeferredCheck> deferred_checks;       // they come before run()
   const char* operation = "other";  // for metrics: a literal
   Access access = Access::none;
   std::string key;  // for read and write
@@ -130,6 +141,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   }
 
  private:
+  void run_after_checks();
+
   ExchangeOwner* owner_ = nullptr;
   std::shared_ptr<Exchange> self_;  // while the answer is being made
   bool begun_ = false;

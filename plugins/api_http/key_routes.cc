@@ -197,9 +197,8 @@ ExchangePtr delete_prefix(Call& call) {
   // The service checks each key. This check keeps a client that may write only a part of the prefix
   // from deleting that part before it is denied.
   const std::string prefix = range.prefix_size == 0 ? "" : *call.target->find("prefix");
-  if (const auto denial = check_permission(call.context->caller, KvPermission::write_key,
-                                           call.operation, false, prefix)) {
-    return fixed(kv_error_response(denial->code, denial->message));
+  if (auto denial = call.check_permission(KvPermission::write_key, call.operation, false, prefix)) {
+    return denial;
   }
   range.timeout_ms = call.timeout_ms;
   return make_bulk<PrefixDeleteExchange>(call, call.operation, std::move(range), prefix);

@@ -71,10 +71,9 @@ bool ignores_dry_run(const Route& route, const Call& call) {
 
 ExchangePtr serve(const Route& route, Call& call) {
   const bool is_final = route.operation == nullptr;
-  if (const auto denial = check_permission(call.context->caller, route.permission,
-                                           is_final ? route.path.data() : route.operation, is_final,
-                                           call.path_parameter)) {
-    return fixed(kv_error_response(denial->code, denial->message));
+  const char* name = is_final ? route.path.data() : route.operation;
+  if (auto denial = call.check_permission(route.permission, name, is_final, call.path_parameter)) {
+    return denial;
   }
   if (route.query != kAnyQuery && !call.check_query(route.query)) return bad_request(call.error);
   if (const std::string refusal = body_refusal(route, call); !refusal.empty()) {
@@ -149,6 +148,7 @@ ExchangePtr route(const ApiContext* context, Loop* loop, Request request) {
   } else {
     Call call{context, loop, &request, &*target};
     exchange = route_call(call);
+    exchange->deferred_checks = std::move(call.deferred_checks);
   }
   exchange->head_only = request.method == Method::head;
   exchange->keep_alive = request.keep_alive;

@@ -1,8 +1,10 @@
 #include "authentication.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "grey/common/memory_budget.h"
+#include "grey/glue/sign_in.h"
 
 namespace grey::resp {
 namespace {
@@ -31,15 +33,22 @@ Login Authentication::login_with(const std::optional<Token>& token) const {
           query_interface<KvService>(caller.get()).get(),
           query_interface<KvTransactions>(caller.get()).get(),
           query_interface<KvBatching>(caller.get()).get(),
-          query_interface<KvRights>(caller.get()).get(),
-          memory_};
+          query_interface<KvAdmission>(caller.get()).get(),
+          memory_,
+          token ? std::hash<std::string_view>{}(token->secret) : 0};
 }
 
-std::string Authentication::authenticate(std::optional<std::string_view> user,
-                                         std::string_view secret) {
+std::optional<std::string> Authentication::authenticate(std::optional<std::string_view> user,
+                                                        std::string_view secret) {
   const bool any_name = user.value_or(kDefaultUser) == kDefaultUser;
-  Login candidate = login_with(Token{secret, any_name ? "" : *user});
+  const bool has_waited = candidate_.has_value();
+  Login candidate = has_waited ? *std::exchange(candidate_, std::nullopt)
+                               : login_with(Token{secret, any_name ? "" : *user});
   KvCaller* caller = candidate.caller.get();
+  if (!has_waited && is_signing_in(caller)) {
+    candidate_ = std::move(candidate);
+    return std::nullopt;
+  }
   if (const auto denial = check_permission(caller, KvPermission::connect, "auth", true)) {
     if (denial->code == kUnauthenticated) return "WRONGPASS " + denial->message;
     return error_text(denial->code, denial->message.c_str());
@@ -55,6 +64,10 @@ std::string Authentication::authenticate(std::optional<std::string_view> user,
   }
   login_ = std::move(candidate);
   return "";
+}
+
+void Authentication::when_verified(std::function<void()> done) const {
+  after_sign_in(candidate_->caller.get(), std::move(done));
 }
 
 std::string Authentication::check_command(const Command& command) const {

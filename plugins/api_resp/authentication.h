@@ -2,6 +2,7 @@
 #ifndef GREY_PLUGINS_API_RESP_AUTHENTICATION_H_
 #define GREY_PLUGINS_API_RESP_AUTHENTICATION_H_
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,8 +23,11 @@ class Authentication {
         login_(login_with(std::nullopt)) {}
 
   const Login& login() const { return login_; }
-  // AUTH [user] secret. After a failure the connection keeps its identity.
-  std::string authenticate(std::optional<std::string_view> user, std::string_view secret);
+  // AUTH [user] secret. After a failure the connection keeps its identity. Without a result, an
+  // authenticator is verifying the token: call when_verified(), and then repeat this call.
+  std::optional<std::string> authenticate(std::optional<std::string_view> user,
+                                          std::string_view secret);
+  void when_verified(std::function<void()> done) const;
   void reset() { login_ = login_with(std::nullopt); }
 
   // Whether the connection may send the command at all.
@@ -41,6 +45,7 @@ class Authentication {
   const Ref<Stream> stream_;  // commands may still run after the client has gone
   MemoryAccount* const memory_;
   Login login_;
+  std::optional<Login> candidate_;  // while its token is being verified
 };
 
 }  // namespace grey::resp

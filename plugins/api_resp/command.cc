@@ -11,7 +11,7 @@ constexpr bool kWrites = true, kReads = false;
 
 constexpr Command kCommands[] = {
     {"append", 3, 1, 1, 1, kWrites, plan_append},
-    {"auth", -2, 0, 0, 0, kReads, nullptr, start_auth},
+    {"auth", -2, 0, 0, 0, kReads, nullptr, nullptr, &Dialog::auth},
     {"bitcount", -2, 1, 1, 1, kReads, plan_bitcount},
     {"bitfield", -2, 1, 1, 1, kWrites, plan_bitfield},
     {"bitfield_ro", -2, 1, 1, 1, kReads, plan_bitfield},
@@ -45,7 +45,7 @@ constexpr Command kCommands[] = {
     {"getex", -2, 1, 1, 1, kWrites, plan_getex},
     {"getrange", 4, 1, 1, 1, kReads, plan_getrange},
     {"getset", 3, 1, 1, 1, kWrites, plan_getset},
-    {"hello", -1, 0, 0, 0, kReads, nullptr, start_hello},
+    {"hello", -1, 0, 0, 0, kReads, nullptr, nullptr, &Dialog::hello},
     {"incr", 2, 1, 1, 1, kWrites, plan_incr},
     {"incrby", 3, 1, 1, 1, kWrites, plan_incrby},
     {"incrbyfloat", 3, 1, 1, 1, kWrites, plan_incrbyfloat},

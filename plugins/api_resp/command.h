@@ -2,6 +2,7 @@
 #ifndef GREY_PLUGINS_API_RESP_COMMAND_H_
 #define GREY_PLUGINS_API_RESP_COMMAND_H_
 
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -106,8 +107,9 @@ Call start_publish(Connection* connection, const Arguments& words);
 Call start_pubsub(Connection* connection, const Arguments& words);
 
 // --- Commands about the connection (connection_commands.cc).
-Call start_hello(Connection* connection, const Arguments& words);
-Call start_auth(Connection* connection, const Arguments& words);
+// These two return nothing while a token is being verified; see Authentication::authenticate().
+std::optional<Call> try_hello(Connection* connection, const Arguments& words);
+std::optional<Call> try_auth(Connection* connection, const Arguments& words);
 Call start_readonly(Connection* connection, const Arguments& words);
 
 // --- Scripts (script_commands.cc).

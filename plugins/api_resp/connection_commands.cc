@@ -14,7 +14,7 @@ constexpr std::string_view kBadName =
 }  // namespace
 
 // HELLO [2|3 [AUTH user password] [SETNAME name]]
-Call start_hello(Connection* connection, const Arguments& words) {
+std::optional<Call> try_hello(Connection* connection, const Arguments& words) {
   uint32_t protocol = connection->protocol;
   if (words.size() > 1) {
     const auto asked = parse_whole(words[1].text());
@@ -40,10 +40,11 @@ Call start_hello(Connection* connection, const Arguments& words) {
     name = words[i].text();
   }
   Authentication& authentication = connection->authentication;
-  const std::string error =
+  const std::optional<std::string> error =
       user != 0 ? authentication.authenticate(words[user].text(), words[user + 1].text())
                 : authentication.check_command(*find_command("hello"));
-  if (!error.empty()) return connection->refuse(error);
+  if (!error) return std::nullopt;
+  if (!error->empty()) return connection->refuse(*error);
   connection->protocol = protocol;
   connection->client.set_name(name);
   return connection->call(saying([id = connection->client.id(), protocol](Reply* reply) {
@@ -66,11 +67,12 @@ Call start_hello(Connection* connection, const Arguments& words) {
 }
 
 // AUTH [user] secret
-Call start_auth(Connection* connection, const Arguments& words) {
+std::optional<Call> try_auth(Connection* connection, const Arguments& words) {
   if (words.size() > 3) return connection->refuse(kSyntax);
   const auto user = words.size() == 3 ? std::optional(words[1].text()) : std::nullopt;
-  const std::string error = connection->authentication.authenticate(user, words.back().text());
-  return error.empty() ? connection->say("OK") : connection->refuse(error);
+  const auto error = connection->authentication.authenticate(user, words.back().text());
+  if (!error) return std::nullopt;
+  return error->empty() ? connection->say("OK") : connection->refuse(*error);
 }
 
 // READONLY and READWRITE.

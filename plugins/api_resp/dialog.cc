@@ -62,6 +62,10 @@ std::string subscriber_mode_error(std::string_view name) {
          "context";
 }
 
+std::string not_in_transaction_error(std::string_view name) {
+  return "ERR '" + std::string(name) + "' is not supported in a transaction";
+}
+
 bool is_temporary(KvCode code) {
   return code == KvCode::busy || code == KvCode::read_only || code == KvCode::no_quorum ||
          code == KvCode::starting || code == KvCode::no_space || code == KvCode::unknown_outcome;
@@ -112,7 +116,7 @@ Call Dialog::interpret(const Command* command, const Arguments& words) {
   if (command->say) return (this->*command->say)(words);
   if (command->start) {
     if (!multi_.is_open()) return command->start(&connection_, words);
-    return refuse("ERR '" + std::string(name) + "' is not supported in a transaction");
+    return refuse(not_in_transaction_error(name));
   }
   if (auto call = open_database(destination_database(*command, words).value_or(0), words)) {
     return std::move(*call);
@@ -187,6 +191,16 @@ std::optional<Call> Dialog::open_database(uint32_t database, const Arguments& wo
     };
     if (denial) return databases->inspect(connection_.loop, database, true, ended);
     databases->reserve(connection_.loop, database, ended);
+  });
+}
+
+Call Dialog::sign_in(std::string_view name,
+                     std::optional<Call> (*attempt)(Connection*, const Arguments&),
+                     const Arguments& words) {
+  if (multi_.is_open()) return refuse(not_in_transaction_error(name));
+  if (std::optional<Call> call = attempt(&connection_, words)) return std::move(*call);
+  return prepare(words, [this](std::function<void()> done) {
+    connection_.authentication.when_verified(std::move(done));
   });
 }
 

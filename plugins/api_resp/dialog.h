@@ -40,6 +40,8 @@ class Dialog {
   }
 
   // The commands that have their own meaning inside MULTI.
+  Call auth(const Arguments& words) { return sign_in("auth", try_auth, words); }
+  Call hello(const Arguments& words) { return sign_in("hello", try_hello, words); }
   Call eval(const Arguments& words);
   Call publish(const Arguments& words);
   Call select(const Arguments& words);
@@ -65,6 +67,8 @@ class Dialog {
   Call prepare(const Arguments& words, std::function<void(std::function<void()> done)> step);
   // Nothing: the database can be used.
   std::optional<Call> open_database(uint32_t database, const Arguments& words);
+  Call sign_in(std::string_view name, std::optional<Call> (*attempt)(Connection*, const Arguments&),
+               const Arguments& words);
   void leave_multi();
 
   Connection connection_;

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "grey/common/client_identity.h"
+#include "grey/kv_admission.h"
 #include "grey/kv_batching.h"
-#include "grey/kv_superseded.h"
 #include "grey/kv_transactions.h"
 #include "grey/memory_account.h"
 
@@ -19,11 +19,18 @@ struct Login {
   Ref<KvCaller> caller;  // owns the interfaces; null if the service has no access control
   KvService* kv = nullptr;
   KvTransactions* txns = nullptr;
-  KvBatching* batching = nullptr;   // null: commands never share a transaction
-  KvRights* rights = nullptr;       // optional
-  MemoryAccount* memory = nullptr;  // of its connection, if it has one
+  KvBatching* batching = nullptr;    // null: commands never share a transaction
+  KvAdmission* admission = nullptr;  // optional
+  MemoryAccount* memory = nullptr;   // of its connection, if it has one
+  size_t token_digest = 0;
 
   std::string identity() const { return caller ? caller->identity() : ""; }
+  // Logins with the same result have the same permissions. Two tokens of an authenticator's user
+  // can name different groups.
+  std::string permissions_id() const {
+    const std::string name = identity();
+    return name.starts_with("user:") ? name + '\n' + std::to_string(token_digest) : name;
+  }
 
   // As in KvBatching.
   bool has_watch_flags() const { return batching && batching->has_watch_flags() != 0; }
@@ -40,7 +47,7 @@ struct Login {
   // A denial if the node has been cut off for longer than access_grace.
   std::optional<Denial> check_rules() const {
     const char* message = "";
-    const KvCode code = rights ? rights->check_rules(&message) : KvCode::ok;
+    const KvCode code = admission ? admission->check_rules(&message) : KvCode::ok;
     return code == KvCode::ok ? std::nullopt : std::optional(Denial{code, message});
   }
 

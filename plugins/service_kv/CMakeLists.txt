@@ -11,7 +11,7 @@ find_package(zstd REQUIRED)
 # Each element lists the modules that form one translation unit in a unity build.
 set(batches "layout,runtime,shard" "request" "txn,txn/combine,lease,watch,access"
             "control,split,split/fork,rebuild,sampling,diagnostics,quota,events"
-            "backup,backup/restoring,upkeep,recovery" "hot" "cluster,." "reserved,versioned,shard/versioned" "admin,encryption")
+            "backup,backup/restoring,upkeep,recovery" "hot" "cluster,." "reserved,versioned,shard/versioned" "admin,authentication,extension,encryption")
 set(sources "")
 set(tests "")
 foreach(batch IN LISTS batches)
@@ -47,7 +47,7 @@ grey_add_test(service_kv_encryption_test SOURCES encryption/encryption_test.cc
   LIBRARIES service_kv_objects grey::testkit LABELS unit quick)
 list(REMOVE_ITEM tests runtime/jobs_test.cc encryption/encryption_test.cc)
 set(keyspace_tests ${tests})
-list(FILTER keyspace_tests INCLUDE REGEX "(reserved|versioned)/|^access/(admission|repository_access)_")
+list(FILTER keyspace_tests INCLUDE REGEX "(authentication|extension|reserved|versioned)/|^access/(admission|repository_access)_")
 list(REMOVE_ITEM tests ${keyspace_tests})
 set(shard_tests ${tests})
 list(FILTER shard_tests INCLUDE REGEX "^(hot|layout|shard|txn)/")

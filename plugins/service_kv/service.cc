@@ -104,6 +104,7 @@ KvPlugin::KvPlugin(Host* host)
   expose(ClusterRecord::kInterfaceId, upkeep_.record());
   expose(LossAcceptance::kInterfaceId, &loss_);
   expose(KvKeyspacePorts::kInterfaceId, &port_board_);
+  expose(KvExtensions::kInterfaceId, &extensions_);
   shared_.host = host;
 }
 
@@ -165,6 +166,7 @@ Status KvPlugin::start(ErrorText* error) noexcept {
   }
   make_components();
   make_access_components();
+  extensions_.start(jobs());
   assert(actions_->serves_all_actions());
   host()->peers()->set_handler(kChannelService, this);
   host()->metrics_hub()->add_refresher(this);
@@ -424,6 +426,7 @@ Async<> KvPlugin::shut_down(Completion* done) {
   host()->peers()->set_handler(kChannelService, nullptr);
   host()->metrics_hub()->remove_refresher(this);
   rpc_->stop();
+  gateway_.stop_verifying();
   gateway_.stop_auditing();
   Resumer components_stopped;
   components_->stop([&components_stopped] { components_stopped.resume(); });

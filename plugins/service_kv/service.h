@@ -17,6 +17,7 @@
 #include "cluster/gatherer.h"
 #include "cluster/genesis.h"
 #include "control/control.h"
+#include "extension/extension_host.h"
 #include "grey/glue/plugin.h"
 #include "grey/kv.h"
 #include "grey/kv_backup.h"
@@ -79,6 +80,7 @@ class KvPlugin final : public PluginBase, private PeerHandler, private MetricRef
 
   ServiceFace service_face_{this};
   ClientGateway gateway_{this};
+  ExtensionHost extensions_{this, &gateway_};
   BackupRestorer restorer_;
   RecordUpkeep upkeep_;
   AcceptedLoss loss_;

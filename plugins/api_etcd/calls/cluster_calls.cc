@@ -5,6 +5,7 @@
 #include "calls/probe_call.h"
 #include "grey/certificate.h"
 #include "grey/common/client_identity.h"
+#include "grey/glue/sign_in.h"
 #include "member_directory.h"
 
 namespace grey::etcd {
@@ -157,17 +158,27 @@ class AuthenticateCall final : public ClusterCall {
     if (!view.is_valid()) return finish(malformed_request());
     const Ref<KvCaller> caller = sign_in(endpoint().access, channel()->connection(),
                                          Token{view.bytes("password"), view.bytes("name")});
+    const bool has_name = !view.bytes("name").empty();
+    token_ = view.bytes("password");
+    if (!is_signing_in(caller.get())) return conclude(caller.get(), has_name);
+    ++setting().load->requests;
+    after_sign_in(caller.get(), [this, self = shared_from_this(), caller, has_name] {
+      --setting().load->requests;
+      if (is_open()) conclude(caller.get(), has_name);
+    });
+  }
+
+  void conclude(KvCaller* caller, bool has_name) {
     const std::optional<Denial> denial =
-        check_permission(caller.get(), KvPermission::connect, "etcd authenticate", true);
-    if (denial && denial->code == KvCode::starting)
+        check_permission(caller, KvPermission::connect, "etcd authenticate", true);
+    if (denial && (denial->code == KvCode::starting || denial->code == KvCode::busy))
       return finish(status_of(denial->code, denial->message.c_str()));
     const bool is_known = caller->identity() != std::string_view(kUnknownIdentity);
     // A valid token is accepted before access control is enforced, so that clients can prepare.
     if (!is_known && caller->mode() != KvAccessMode::enforced)
       return finish(etcd_error(GrpcCode::failed_precondition, "authentication is not enabled"));
-    if (denial || view.bytes("name").empty())
+    if (denial || !has_name)
       return finish(invalid_request("authentication failed, invalid user ID or password"));
-    token_ = view.bytes("password");
     prepare_response(Quorum::preferred, 0, [this](const KvKeyspaceReport& report) {
       std::string message = new_message();
       MessageWriter<Message::authenticate_response> out(&message);

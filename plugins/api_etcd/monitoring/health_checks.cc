@@ -93,6 +93,11 @@ Page HealthQuery::evaluate(const KvKeyspaceReport& report, bool is_default) cons
   return {200, kPlainText, (is_verbose_ ? lines : "") + "ok\n"};
 }
 
+Page HealthQuery::failure(const std::string& reason) const {
+  if (!is_summary_) return {503, kPlainText, "[-]event_loops failed: " + reason + "\n\n"};
+  return {503, "application/json", R"({"health":"false","reason":)" + json_quoted(reason) + "}"};
+}
+
 Page HealthQuery::summary(const KvKeyspaceReport& report, bool is_default) const {
   std::string reason =
       failure_of(needs_quorum() ? kLinearizableRead : kSerializableRead, report, is_default);

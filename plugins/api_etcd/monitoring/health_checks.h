@@ -23,6 +23,8 @@ class HealthQuery {
   static bool has_path(std::string_view path);
   bool needs_quorum() const;
   Page evaluate(const KvKeyspaceReport& report, bool is_default) const;
+  // For a fault of the whole node.
+  Page failure(const std::string& reason) const;
 
  private:
   Page summary(const KvKeyspaceReport& report, bool is_default) const;

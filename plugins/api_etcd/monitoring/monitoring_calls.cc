@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "calls/probe_call.h"
+#include "grey/glue/blocked_loop.h"
 #include "monitoring/health_checks.h"
 #include "monitoring/metrics_page.h"
 
@@ -30,6 +31,10 @@ class HealthPageCall final : public ProbeCall {
  private:
   void serve(std::string_view target) override {
     const HealthQuery query(target);
+    const auto blocked = find_blocked_loop(endpoint().host);
+    if (blocked && !(blocked->waits_for_disk && target.starts_with("/livez"))) {
+      return channel()->respond_with(query.failure(blocked->problem));
+    }
     probe(query.needs_quorum() ? Quorum::awaited : Quorum::unused, 0,
           [this, query](const KvKeyspaceReport& report) {
             channel()->respond_with(query.evaluate(report, keyspace_flags() != 0));
@@ -78,6 +83,12 @@ class GrpcHealthCall final : public ProbeCall {
   }
 
   void check() {
+    if (find_blocked_loop(endpoint().host)) {
+      is_idle_ = true;
+      report(Serving::no);
+      if (!kWatches) finish();
+      return;
+    }
     is_idle_ = false;
     probe(Quorum::unused, 0, [this](const KvKeyspaceReport& condition) {
       is_idle_ = true;

@@ -68,7 +68,7 @@ export class Session {
    * @param {string} token
    */
   async signIn(token) {
-    if (!/^[!-~]+$/.test(token)) throw new Error("this is not a token; tokens start with grey_");
+    if (!/^[!-~]+$/.test(token)) throw new Error("this is not a token; paste one word of ASCII");
     await requestJson(WHOAMI, { token });
     setToken(token);
     this.#restart();

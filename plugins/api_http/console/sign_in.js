@@ -20,7 +20,7 @@ export function showSignIn(container, { signIn, rejection, cancel }) {
     type: "password",
     required: true,
     autocomplete: "off",
-    placeholder: "grey_…",
+    placeholder: "grey_… or a JSON Web Token",
   });
 
   /** @param {SubmitEvent} event */

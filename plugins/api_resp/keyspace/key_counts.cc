@@ -27,7 +27,7 @@ class KeyCounts::Waiter final : public std::enable_shared_from_this<Waiter>, pri
       : owner_(owner),
         loop_(loop),
         login_(std::move(login)),
-        identity_(login_.identity()),
+        identity_(login_.permissions_id()),
         done_(std::move(done)) {}
 
   const std::string& identity() const { return identity_; }

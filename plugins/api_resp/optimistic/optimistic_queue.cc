@@ -33,7 +33,7 @@ bool may_join(const OptimisticJobs& batch, const OptimisticJob& job) {
   const OptimisticJob& first = batch.front();
   return batch.size() < kMaxBatchJobs && !is_solitary(first) && !is_solitary(job) &&
          first.is_bulk == job.is_bulk && !is_paused(job) &&
-         first.work->login().identity() == job.work->login().identity();
+         first.work->login().permissions_id() == job.work->login().permissions_id();
 }
 
 }  // namespace

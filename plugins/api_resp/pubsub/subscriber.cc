@@ -93,7 +93,8 @@ bool Subscriber::is_still_allowed() {
   KvCaller* caller = login.caller.get();
   if (!caller || caller->mode() != KvAccessMode::enforced) return true;
   if (login.check_rules()) return false;
-  const uint64_t generation = login.rights ? login.rights->generation() : allowed_generation_ + 1;
+  const uint64_t generation =
+      login.admission ? login.admission->rules_generation() : allowed_generation_ + 1;
   if (caller == allowed_caller_.get() && generation == allowed_generation_) return true;
   const auto allows_all = [this](Topic topic) {
     const Names& names = names_of(topic);

@@ -59,6 +59,7 @@ struct AccessAdmin::Change {
   bool sets_mode = false;
   bool enables = false;
   bool rotates = false;
+  bool grants_to_external = false;
   std::string role;    // that it sets
   std::string token;   // that it creates or rotates
   std::string secret;  // of that token, unless the client has chosen it
@@ -131,6 +132,7 @@ void AccessAdmin::add_reports(ActionDispatcher* actions) {
   actions->serve<action::WhoAmI>(&scope_, [this](const auto&, const ActionCall& call) {
     const std::shared_ptr<const Policy> policy = active_->get();
     const Principal principal = policy->authenticate(*call.request.client, now_ms());
+    if (principal.is_undecided()) return error_document(KvCode::busy, principal.rejection);
     if (principal.rejection) return error_document(kUnauthenticated, principal.rejection);
     return json_document(whoami_json(principal, policy->rules().mode));
   });
@@ -155,6 +157,11 @@ void AccessAdmin::prepare(const action::EnableAccess& arguments, Change* change)
 void AccessAdmin::prepare(const action::DisableAccess& arguments, Change* change) const {
   change->edit = rule_edit(arguments);
   change->sets_mode = true;
+}
+
+void AccessAdmin::prepare(const action::AddGrant& arguments, Change* change) const {
+  change->edit = rule_edit(arguments);
+  change->grants_to_external = is_external_identity(arguments.identity);
 }
 
 void AccessAdmin::prepare(const action::SetRole& arguments, Change* change) const {
@@ -197,6 +204,11 @@ PlannedChange AccessAdmin::plan(const std::shared_ptr<Change>& change, const Act
 EditResult AccessAdmin::edit(Change* change, const Presented& client, ControlState* state,
                              bool is_retry) const {
   try {
+    if (change->grants_to_external && state->cluster.level < kExternalIdentityLevel) {
+      throw EditError{501,
+                      "grants to users, groups and plugins require feature level 6; upgrade all "
+                      "nodes, then run greyctl cluster finalize"};
+    }
     const std::shared_ptr<const Policy> local = active_->get();
     const AccessRules before = stored_rules(*state, local->rules());
     change->result = before;

@@ -34,6 +34,7 @@ class AccessAdmin final : public JobComponent {
   void prepare(const Arguments& arguments, Change* change) const;
   void prepare(const action::EnableAccess& arguments, Change* change) const;
   void prepare(const action::DisableAccess& arguments, Change* change) const;
+  void prepare(const action::AddGrant& arguments, Change* change) const;
   void prepare(const action::SetRole& arguments, Change* change) const;
   void prepare(const action::CreateToken& arguments, Change* change) const;
   void prepare(const action::RotateToken& arguments, Change* change) const;

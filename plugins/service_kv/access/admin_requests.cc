@@ -250,19 +250,19 @@ void request_document(ClientContext* client, const char* name, KvDocumentDone* d
                      done)(error_document(404, "not_found", "no such document", false));
   }
   const DocumentSource* source = &found->second;
-  const VerbRequest request{name, "", 0, client->authorizer.presented()};
-  const auto run = [source, request, respond = responder(client->loop, done)] {
-    source->run(request, respond);
+  const auto run = [client, source, done](const std::string& document) {
+    run_on_first_loop(
+        client, done,
+        [source, request = VerbRequest{document, "", 0, client->authorizer.presented()},
+         respond = responder(client->loop, done)] { source->run(request, respond); });
   };
-  if (source->permission == KvPermission::none) return run_on_first_loop(client, done, run);
+  if (source->permission == KvPermission::none) return run(name);
   // A document is due within a second, so it is then decided by the last known rules.
-  const auto serve = [client, source, request, run, done] {
+  const auto serve = [client, source, document = std::string(name), run, done] {
     if (client->access->active.blind && !has_usable_rules(client, AdminKind::report, done)) return;
-    if (is_permitted(client, source->permission, request.name, "", done)) {
-      run_on_first_loop(client, done, run);
-    }
+    if (is_permitted(client, source->permission, document, "", done)) run(document);
   };
-  if (!client->rules_are_in_doubt(true) || !client->router()->serving()) return serve();
+  if (!client->router()->serving() || !client->rights_are_in_doubt(true)) return serve();
   client->hold(client->loop->now_ns() + kDocumentWaitNs, serve);
 }
 
@@ -270,18 +270,21 @@ void request_action(ClientContext* client, VerbRequest request, KvDocumentDone* 
   if (!*client->service->actions) return responder(client->loop, done)(not_started());
   const ActionDeclaration* action = find_action(request.name);
   if (!action) return responder(client->loop, done)(unknown_action(request.name));
-  request.client = client->authorizer.presented();
-  if (!client->rules_are_in_doubt(works_without_quorum(action->kind))) {
-    return serve_action(client, *action, request, done);
-  }
-  client->hold(request.deadline_ns, [=] { serve_action(client, *action, request, done); });
+  const uint64_t deadline_ns = request.deadline_ns;
+  auto serve = [client, action, done, request = std::move(request)]() mutable {
+    client->authorizer.update();  // the credentials include an authenticator's latest verdict
+    request.client = client->authorizer.presented();
+    serve_action(client, *action, request, done);
+  };
+  if (!client->rights_are_in_doubt(works_without_quorum(action->kind))) return serve();
+  client->hold(deadline_ns, std::move(serve));
 }
 
 KvBackup* open_backup(ClientContext* client, const BackupRequest& request, KvBackupSink* sink) {
   auto* backup = new GuardedBackup(client, request, sink);
   const auto begin = [state = backup->state()] { state->begin(); };
-  if (client->rules_are_in_doubt(request.consistency == KvConsistency::stale) &&
-      client->router()->serving()) {
+  if (client->router()->serving() &&
+      client->rights_are_in_doubt(request.consistency == KvConsistency::stale)) {
     client->hold(client->loop->now_ns() + kDefaultTimeoutNs, begin);
   } else {
     begin();

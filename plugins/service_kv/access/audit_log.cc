@@ -33,8 +33,8 @@ AuditLog::AuditLog(Host* host)
       host_(host),
       dropped_(Ref<Instrument>::adopt(host->meter()->instrument(
           MetricKind::counter, "grey_audit_dropped_total",
-          "Audit events missing from the audit files: denials over the rate limit, and events that "
-          "could not be written.",
+          "Audit events missing from the audit files or from an extension: denials over the rate "
+          "limit, and events that could not be written or queued.",
           "", nullptr, 0))),
       files_{AuditFile(host->files(), "service_kv/audit-actions.log"),
              AuditFile(host->files(), "service_kv/audit-denials.log")} {
@@ -78,6 +78,7 @@ void AuditLog::record(const AuditEvent& event) {
   if (suppressed != 0) line += R"(,"suppressed":)" + std::to_string(suppressed);
   line += '}';
   log_line(host_, LogLevel::info, "audit ", line);
+  if (listener_ && !listener_(line)) dropped_->add(1);
   if (!stores_) return;
   const std::lock_guard lock(mutex_);
   std::vector<std::string>& queue = queued_.at(static_cast<size_t>(event.kind));

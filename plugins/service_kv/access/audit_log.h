@@ -11,6 +11,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "access/audit_file.h"
@@ -41,6 +42,11 @@ class AuditLog final : public JobComponent {
 
   explicit AuditLog(Host* host);
 
+  // `listener` gets each event's JSON text on the recording loop, and returns false if it drops it.
+  // Set it before any event.
+  using Listener = std::function<bool(const std::string& event)>;
+  void set_listener(Listener listener) { listener_ = std::move(listener); }
+
   // Any loop.
   void record(const AuditEvent& event);
   // The last `count` events of each of `kinds`, including all recorded so far. On loop 0, as
@@ -65,6 +71,7 @@ class AuditLog final : public JobComponent {
 
   Host* const host_;
   std::string node_id_;
+  Listener listener_;
   Ref<Instrument> dropped_;
   RateBuckets denial_rates_;
   std::atomic<bool> stores_{false};  // the cluster's feature level allows the files

@@ -1,5 +1,6 @@
 #include "access/authorizer.h"
 
+#include <algorithm>
 #include <span>
 #include <utility>
 
@@ -60,18 +61,51 @@ AccessShared::AccessShared(Host* owner) : host(owner) {
   }
 }
 
-Authorizer::Authorizer(AccessShared* shared, Loop* loop, Presented presented)
-    : shared_(shared), loop_(loop), presented_(std::make_shared<Presented>(std::move(presented))) {}
+Authorizer::Authorizer(AccessShared* shared, Loop* loop, Presented presented,
+                       std::unique_ptr<ExternalToken> external)
+    : shared_(shared),
+      loop_(loop),
+      presented_(std::make_shared<Presented>(std::move(presented))),
+      external_(std::move(external)) {}
 
 void Authorizer::authenticate() {
   version_ = shared_->active.version();
   ++generation_;
   const std::shared_ptr<const Policy> policy = shared_->active.get();
   mode_ = policy->rules().mode;
-  principal_ = policy->authenticate(*presented_, shared_->host->clock()->wall_ms());
+  const uint64_t now_ms = shared_->host->clock()->wall_ms();
+  uses_external_ = external_ && policy->has_unknown_token(*presented_);
+  if (uses_external_) {
+    external_->advance(now_ms);
+    const auto presented = std::make_shared<Presented>(*presented_);
+    presented->verdict = external_->verdict();
+    presented_ = presented;
+  }
+  principal_ = policy->authenticate(*presented_, now_ms);
+  set_due_time();
   const bool limited = mode_ == KvAccessMode::enforced && principal_.rights.rate != 0;
   bucket_ = limited ? shared_->rates.of(principal_.identity, loop_->now_ns()) : nullptr;
   lease_bucket_ = nullptr;
+}
+
+void Authorizer::recheck() {
+  const uint64_t now_ms = shared_->host->clock()->wall_ms();
+  const bool has_expired = principal_.expires_ms != 0 && now_ms >= principal_.expires_ms;
+  if (has_expired || (uses_external_ && external_->advance(now_ms))) return authenticate();
+  set_due_time();
+}
+
+void Authorizer::set_due_time() {
+  due_ms_ = principal_.expires_ms;
+  if (!uses_external_) return;
+  due_ms_ = due_ms_ == 0 ? external_->due_ms() : std::min(due_ms_, external_->due_ms());
+}
+
+ExternalToken* Authorizer::find_pending_token() {
+  update();
+  const bool is_pending = uses_external_ && external_->is_verifying() &&
+                          external_->is_pending(shared_->host->clock()->wall_ms());
+  return is_pending ? external_.get() : nullptr;
 }
 
 bool Authorizer::deny(KvPermission permission, const char* operation, std::string_view object,
@@ -79,6 +113,7 @@ bool Authorizer::deny(KvPermission permission, const char* operation, std::strin
   if (missing.empty()) missing = describe_permission(permission, object);
   const bool known = principal_.authenticated();
   denial_.code = known ? kForbidden : kUnauthenticated;
+  if (principal_.is_undecided()) denial_.code = KvCode::busy;
   if (principal_.rejection) {
     denial_.message = principal_.rejection;
   } else if (permission == KvPermission::connect) {

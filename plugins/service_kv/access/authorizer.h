@@ -12,6 +12,7 @@
 #include "access/audit_log.h"
 #include "access/declaration.h"
 #include "access/rate_limiter.h"
+#include "authentication/external_token.h"
 #include "grey/common/client_identity.h"
 
 namespace grey::kv {
@@ -33,13 +34,18 @@ struct AccessShared {
 // On one loop. The methods return whether the request may proceed; if not, denial() says why.
 class Authorizer {
  public:
-  Authorizer(AccessShared* shared, Loop* loop, Presented presented);
+  // `external` is null unless the client's token may be an authenticator's.
+  Authorizer(AccessShared* shared, Loop* loop, Presented presented,
+             std::unique_ptr<ExternalToken> external = nullptr);
 
   // Call it before the other methods, for each request. It costs one atomic load unless the policy
   // has changed or the token has an expiry.
   void update() {
-    if (version_ != shared_->active.version() || has_expired()) authenticate();
+    if (version_ != shared_->active.version()) return authenticate();
+    if (due_ms_ != 0 && shared_->host->clock()->wall_ms() >= due_ms_) recheck();
   }
+  // The token, if requests must wait until it has been verified; otherwise null.
+  ExternalToken* pending_token() { return external_ ? find_pending_token() : nullptr; }
   // Changes whenever update() may have changed the principal or the mode.
   uint64_t generation() const { return generation_; }
   KvAccessMode mode() const { return mode_; }
@@ -79,10 +85,10 @@ class Authorizer {
   void record_action(const char* operation, std::string_view object, std::string_view outcome);
 
  private:
-  bool has_expired() const {
-    return principal_.expires_ms != 0 && shared_->host->clock()->wall_ms() >= principal_.expires_ms;
-  }
   void authenticate();
+  void recheck();
+  void set_due_time();
+  ExternalToken* find_pending_token();
   bool covers(KvPermission permission, const KeyUse& use) const;
   bool deny(KvPermission permission, const char* operation, const KeyUse& use);
   // True in audit-only mode.
@@ -91,7 +97,10 @@ class Authorizer {
 
   AccessShared* const shared_;
   Loop* const loop_;
-  const std::shared_ptr<const Presented> presented_;
+  std::shared_ptr<const Presented> presented_;
+  std::unique_ptr<ExternalToken> external_;
+  bool uses_external_ = false;  // Grey does not know the token
+  uint64_t due_ms_ = 0;         // of the next recheck(); 0: never
   uint64_t version_ = 0;
   uint64_t generation_ = 0;
   KvAccessMode mode_ = KvAccessMode::off;

@@ -2,6 +2,7 @@
 #ifndef GREY_SERVICE_KV_CLIENT_CONTEXT_H_
 #define GREY_SERVICE_KV_CLIENT_CONTEXT_H_
 
+#include <functional>
 #include <utility>
 
 #include "access/authorizer.h"
@@ -59,6 +60,7 @@ struct ClientContext {
     CallWindow writes, reads, stale_reads;
     CallWindow keep_alives = CallWindow(128);  // a slow shard must not make it shrink
   } keyspace_windows = {};
+  ExternalToken* awaited_token = nullptr;
 
   Router* router() const { return service->shared->routers[loop->index()].get(); }
 
@@ -67,16 +69,31 @@ struct ClientContext {
            !(survives_cutoff && access->active.loaded);
   }
   // A request also waits behind held ones, which preserves the order of requests for one key.
-  bool must_wait(bool stale) const {
+  bool must_wait_for_rules(bool stale) const {
     return (!wait->empty() || rules_are_in_doubt(stale)) && router()->serving();
+  }
+  // If this or the next method returns true, hold() must follow at once.
+  bool must_wait(bool stale) { return awaits_token() || must_wait_for_rules(stale); }
+  // For the requests that need no order.
+  bool rights_are_in_doubt(bool survives_cutoff) {
+    return awaits_token() || rules_are_in_doubt(survives_cutoff);
+  }
+  // The result is kept for hold(), because another thread can finish the verification in between.
+  bool awaits_token() {
+    awaited_token = authorizer.pending_token();
+    return awaited_token != nullptr;
   }
   uint64_t deadline_of(uint64_t requested_ns) const {
     return requested_ns != 0 ? requested_ns : loop->now_ns() + kDefaultTimeoutNs;
   }
-  template <typename Resume>
-  void hold(uint64_t deadline_ns, Resume resume) {
-    wait->hold(deadline_ns,
-               [alive = Ref<Object>::share(owner), resume = std::move(resume)] { resume(); });
+  // Calls `resume` later: when the identity and the rules are known, or at the deadline.
+  void hold(uint64_t deadline_ns, std::function<void()> resume) {
+    auto kept = [alive = Ref<Object>::share(owner), resume = std::move(resume)] { resume(); };
+    ExternalToken* token = std::exchange(awaited_token, nullptr);
+    if (!token) return wait->hold(deadline_ns, std::move(kept));
+    token->hold(deadline_ns, [this, deadline_ns, kept = std::move(kept)] {
+      must_wait_for_rules(false) ? wait->hold(deadline_ns, kept) : kept();
+    });
   }
   // Never inside the call, and after the rules if they are in doubt.
   template <typename Start>

@@ -9,6 +9,7 @@
 #include "access/key_requests.h"
 #include "access/secrets.h"
 #include "grey/glue/address.h"
+#include "grey/kv_sign_in.h"
 
 namespace grey::kv {
 namespace {
@@ -78,6 +79,21 @@ class CallerFolders final : public InterfaceOf<KvFolders> {
   ClientContext* const client_;
 };
 
+class CallerSignIn final : public InterfaceOf<KvSignIn> {
+ public:
+  CallerSignIn(Object* owner, ClientContext* client) : InterfaceOf(owner), client_(client) {}
+
+  uint32_t is_pending() noexcept override { return client_->authorizer.pending_token() ? 1 : 0; }
+  void wait(Task* done) noexcept override {
+    ExternalToken* token = client_->authorizer.pending_token();
+    if (!token) return client_->loop->post(done);
+    token->hold(kNoDeadline, [done] { done->run(); });
+  }
+
+ private:
+  ClientContext* const client_;
+};
+
 class BoundCaller final : public Implements<KvCaller>, private ClientSource {
  public:
   explicit BoundCaller(ClientContext client) : client_(std::move(client)) { client_.owner = this; }
@@ -87,6 +103,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
     if (std::strcmp(interface_id, KvBatching::kInterfaceId) == 0) found = &batching_;
     if (std::strcmp(interface_id, KvRanges::kInterfaceId) == 0) found = &ranges_;
     if (std::strcmp(interface_id, KvFolders::kInterfaceId) == 0) found = &folders_;
+    if (std::strcmp(interface_id, KvSignIn::kInterfaceId) == 0) found = &sign_in_;
     if (!found) found = admission_.find(interface_id);
     if (!found) return Implements::query(interface_id);
     retain();
@@ -133,7 +150,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
     const bool has_token = authorizer.presented()->token.has_value();
     const bool certain =
         has_token ? active.is_confirmed(client_.loop->now_ns()) : active.loaded.load();
-    if (!is_final && !(enforced && certain)) return true;
+    if (!is_final && (!(enforced && certain) || authorizer.pending_token())) return true;
     if (enforced && has_token && !active.loaded)
       return authorizer.refuse_for_rules(KvCode::starting);
     return authorizer.allow(check.permission, check.operation, key);
@@ -145,6 +162,7 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
   CallerBatching batching_{&admission_, &client_};
   CallerRanges ranges_{this, &client_};
   CallerFolders folders_{this, &client_};
+  CallerSignIn sign_in_{this, &client_};
 };
 
 }  // namespace
@@ -165,6 +183,7 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
   watch_shared_ = std::make_unique<WatchShared>(host, parts.shared->consensus);
   metrics_ = std::make_unique<RequestMetrics>(host, parts.shared->routers);
   budgets_ = std::make_unique<ConnectionBudgets>(plugin_, parts.shared->memory.get());
+  verifier_ = std::make_unique<TokenVerifier>(host, parts.shared->routers[0]->calls());
   samplers_.resize(host->loop_count());
   watch_keys_.reserve(host->loop_count());
   for (uint32_t i = 0; i < host->loop_count(); ++i) {
@@ -174,6 +193,7 @@ void ClientGateway::open(const ServiceParts& parts, const std::function<void()>&
         std::make_unique<KeyspaceFeeds>(parts.shared->routers[i].get(), watch_shared_.get()));
     waits_.push_back(std::make_unique<RuleWait>(parts.shared->routers[i]->calls(), &access_->active,
                                                 [host, hurry] { post(host->loop(0), hurry); }));
+    sign_in_waits_.push_back(std::make_unique<SignInWait>(parts.shared->routers[i]->calls()));
     watch_keys_.emplace_back(parts.shared->memory->of_loop(i));
     Presented nothing;
     nothing.address = "plugin";
@@ -198,8 +218,8 @@ void ClientGateway::attempt_ended() {
   }
 }
 
-ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented presented,
-                                         bool bound) {
+ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented presented, bool bound,
+                                         std::unique_ptr<ExternalToken> external) {
   const uint64_t connection = bound ? std::hash<std::string>{}(presented.address) : 0;
   return {owner,
           &parts_,
@@ -212,15 +232,37 @@ ClientContext ClientGateway::make_client(Object* owner, Loop* loop, Presented pr
           &samplers_[loop->index()],
           metrics_.get(),
           bulk_deletes_.get(),
-          Authorizer(access_.get(), loop, std::move(presented)),
+          Authorizer(access_.get(), loop, std::move(presented), std::move(external)),
           bound,
           connection};
 }
 
 KvCaller* ClientGateway::AccessFace::sign_in(Loop* loop,
                                              const KvCredentials* credentials) noexcept {
-  // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): allocation failure ends the process
-  return new BoundCaller(gateway->make_client(nullptr, loop, read_credentials(*credentials), true));
+  return gateway->sign_in(loop, *credentials);
+}
+
+// A mistyped or revoked secret of Grey's must not reach an authenticator's remote service.
+KvCaller* ClientGateway::sign_in(Loop* loop, const KvCredentials& credentials) {
+  Presented presented = read_credentials(credentials);
+  std::unique_ptr<ExternalToken> external;
+  const std::string_view token = presented.token ? text_of(credentials.token) : "";
+  if (verifier_->has_authenticators() && !token.empty() && !token.starts_with(kSecretPrefix)) {
+    external = std::make_unique<ExternalToken>(
+        verifier_.get(), sign_in_waits_[loop->index()].get(),
+        PresentedToken{*presented.token, std::string(token.substr(0, kMaxExternalTokenBytes + 1)),
+                       host_of(presented.address)});
+  }
+  return new BoundCaller(
+      make_client(nullptr, loop, std::move(presented), true, std::move(external)));
+}
+
+Ref<KvCaller> ClientGateway::sign_in_extension(const char* name) {
+  Presented presented;
+  presented.extension = name;
+  presented.address = "plugin";
+  return Ref<KvCaller>::adopt(
+      new BoundCaller(make_client(nullptr, access_->host->loop(0), std::move(presented), true)));
 }
 
 }  // namespace grey::kv

@@ -34,10 +34,15 @@ class ClientGateway final : private ClientSource {
   ReadableKeys readable_keys(const Presented& caller) const;
   // Resumes the requests that wait for the rules. On loop 0.
   void attempt_ended();
+  // The identity plugin:NAME, for use on loop 0.
+  Ref<KvCaller> sign_in_extension(const char* name);
+  // On loop 0, before the routers stop.
+  void stop_verifying() { verifier_->stop(); }
   // Writes the pending summaries of bulk deletes. On loop 0, before the audit log stops.
   void stop_auditing() { bulk_deletes_->stop(); }
   // On `loop`, before its router stops.
   void stop(Loop* loop) {
+    sign_in_waits_[loop->index()]->stop();
     waits_[loop->index()]->stop();
     hubs_[loop->index()]->stop();
     keyspace_feeds_[loop->index()]->stop();
@@ -59,7 +64,9 @@ class ClientGateway final : private ClientSource {
   };
 
   ClientContext* client_on(Loop* loop) override { return &anonymous_[loop->index()]; }
-  ClientContext make_client(Object* owner, Loop* loop, Presented presented, bool bound);
+  ClientContext make_client(Object* owner, Loop* loop, Presented presented, bool bound,
+                            std::unique_ptr<ExternalToken> external = nullptr);
+  KvCaller* sign_in(Loop* loop, const KvCredentials& credentials);
 
   Object* const plugin_;
   std::unique_ptr<AccessShared> access_;
@@ -67,7 +74,9 @@ class ClientGateway final : private ClientSource {
   std::unique_ptr<RequestMetrics> metrics_;
   std::unique_ptr<ConnectionBudgets> budgets_;
   ServiceParts parts_;
-  std::vector<std::unique_ptr<RuleWait>> waits_;  // by loop
+  std::vector<std::unique_ptr<RuleWait>> waits_;            // by loop
+  std::vector<std::unique_ptr<SignInWait>> sign_in_waits_;  // by loop
+  std::unique_ptr<TokenVerifier> verifier_;
   std::unique_ptr<WatchShared> watch_shared_;
   std::vector<std::unique_ptr<WatchHub>> hubs_;                 // by loop
   std::vector<std::unique_ptr<KeyspaceFeeds>> keyspace_feeds_;  // by loop

@@ -109,7 +109,7 @@ Async<> run_keyspace_probe(ClientContext* client, KvProbeRequest request, KvProb
     denial = Denial{KvCode::bad_request, kKeyspaceNameRule};
   } else if (is_request && client->must_wait(true)) {
     Resumer released;
-    client->wait->hold(request.deadline_ns, [&released] { released.resume(); });
+    client->hold(request.deadline_ns, [&released] { released.resume(); });
     co_await released;
   }
   std::optional<RequestAdmission> admission;

@@ -10,6 +10,7 @@ namespace grey::kv {
 namespace {
 
 constexpr std::string_view kCertificatePrefix = "cert:";
+constexpr char kWrongToken[] = "the token is wrong or was revoked";
 
 bool has_prefix_of(const NameSet& prefixes, std::string_view key) {
   return std::any_of(prefixes.begin(), prefixes.end(),
@@ -25,6 +26,10 @@ bool grant_matches(std::string_view identity, std::string_view name) {
 }
 
 }  // namespace
+
+std::string extension_key_prefix(std::string_view extension) {
+  return "plugin/{" + std::string(extension) + "}/";
+}
 
 Role admin_role() {
   return {{""}, {""}, ClusterRight::write, 0};
@@ -86,7 +91,13 @@ bool Policy::has_identity(std::string_view identity, uint64_t now_ms) const {
 
 Principal Policy::authenticate(const Presented& presented, uint64_t now_ms) const {
   Principal principal;
-  if (presented.token) {
+  if (!presented.extension.empty()) {
+    principal.identity = std::string(kPluginPrefix) + presented.extension;
+    add_granted_roles(principal.identity, &principal);
+    principal.rights.read = principal.rights.write = {extension_key_prefix(presented.extension)};
+  } else if (presented.verdict && has_unknown_token(presented)) {
+    identify_user(presented.verdict, now_ms, &principal);
+  } else if (presented.token) {
     identify_token(presented, now_ms, &principal);
   } else if (!presented.certificate_names.empty()) {
     identify_certificate(presented.certificate_names, &principal);
@@ -95,9 +106,7 @@ Principal Policy::authenticate(const Presented& presented, uint64_t now_ms) cons
   // Every client could drop its credentials, so it also has the roles of `anonymous`. Their rate
   // applies only to a client without a role of its own.
   const NameSet own_roles = principal.roles;
-  if (const auto open = rules_.grants.find(kAnonymous); open != rules_.grants.end()) {
-    principal.roles.insert(open->second.begin(), open->second.end());
-  }
+  add_granted_roles(kAnonymous, &principal);
   principal.admin = principal.roles.contains(kAdminRole);
   const Role admin = admin_role();
   std::optional<uint32_t> rate;
@@ -115,10 +124,41 @@ Principal Policy::authenticate(const Presented& presented, uint64_t now_ms) cons
   return principal;
 }
 
+bool Policy::accepts_tokens(const Presented& presented) const {
+  return presented.encrypted || presented.local || rules_.allow_plaintext;
+}
+
+bool Policy::has_unknown_token(const Presented& presented) const {
+  return presented.token && accepts_tokens(presented) &&
+         presented.token != operators_.local_token && !token_names_.contains(*presented.token);
+}
+
+void Policy::add_granted_roles(std::string_view identity, Principal* out) const {
+  const auto grant = rules_.grants.find(identity);
+  if (grant != rules_.grants.end()) out->roles.insert(grant->second.begin(), grant->second.end());
+}
+
+void Policy::identify_user(const VerdictPtr& verdict, uint64_t now_ms, Principal* out) const {
+  out->identity = kUnknownIdentity;
+  out->verdict = verdict;
+  if (!verdict->is_accepted()) {
+    out->rejection = verdict->message.empty() ? kWrongToken : verdict->message.c_str();
+    return;
+  }
+  if (verdict->has_expired(now_ms)) {
+    out->rejection = "the token has expired";
+    return;
+  }
+  out->identity = verdict->identity;
+  out->expires_ms = verdict->expires_ms;
+  add_granted_roles(verdict->identity, out);
+  for (const std::string& group : verdict->groups) add_granted_roles(group, out);
+}
+
 void Policy::identify_token(const Presented& presented, uint64_t now_ms, Principal* out) const {
   out->identity = kUnknownIdentity;
   // Checked first, so that a plaintext connection cannot be used to test secrets.
-  if (!presented.encrypted && !presented.local && !rules_.allow_plaintext) {
+  if (!accepts_tokens(presented)) {
     out->rejection =
         "tokens are accepted only over TLS or from the node itself; enable TLS, or run greyctl "
         "access enable --allow-plaintext";
@@ -132,7 +172,7 @@ void Policy::identify_token(const Presented& presented, uint64_t now_ms, Princip
   const auto name = token_names_.find(*presented.token);
   if (name == token_names_.end() ||
       (!presented.token_name.empty() && presented.token_name != name->second)) {
-    out->rejection = "the token is wrong or was revoked";
+    out->rejection = kWrongToken;
     return;
   }
   const TokenRecord& token = rules_.tokens.at(name->second);

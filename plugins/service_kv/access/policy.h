@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "authentication/verdict.h"
 #include "grey/credentials/node_names.h"
 #include "layout/access_rules.h"
 
@@ -22,6 +23,9 @@ struct Presented {
   std::string address;
   bool encrypted = false;
   bool local = false;  // the client runs on this machine
+  // Applies if the token is not Grey's. Null if no authenticator is configured.
+  VerdictPtr verdict = nullptr;
+  std::string extension = {};  // its name, if the client is one
 };
 
 struct Principal {
@@ -31,7 +35,10 @@ struct Principal {
   Role rights;  // of all its roles together
   bool admin = false;
   uint64_t expires_ms = 0;  // of its token; 0: never
+  VerdictPtr verdict;       // if it has decided the identity; `rejection` may point into it
 
+  // The credentials are neither valid nor invalid: they cannot be verified now.
+  bool is_undecided() const { return verdict && verdict->outcome == AuthOutcome::unavailable; }
   bool authenticated() const { return !rejection && identity != kAnonymous; }
   // `key` matters only for read_key and write_key.
   bool may(KvPermission permission, std::string_view key = {}) const;
@@ -57,10 +64,15 @@ class Policy {
   const AccessRules& rules() const { return rules_; }
   const Operators& operators() const { return operators_; }
   Principal authenticate(const Presented& presented, uint64_t now_ms) const;
+  // Whether the client has a token that Grey does not know, over a connection that may carry it.
+  bool has_unknown_token(const Presented& presented) const;
   // False for a token that was revoked or has expired.
   bool has_identity(std::string_view identity, uint64_t now_ms) const;
 
  private:
+  bool accepts_tokens(const Presented& presented) const;
+  void add_granted_roles(std::string_view identity, Principal* out) const;
+  void identify_user(const VerdictPtr& verdict, uint64_t now_ms, Principal* out) const;
   void identify_token(const Presented& presented, uint64_t now_ms, Principal* out) const;
   void identify_certificate(const std::vector<std::string>& names, Principal* out) const;
 
@@ -68,6 +80,9 @@ class Policy {
   const Operators operators_;
   std::map<TokenHash, std::string> token_names_;
 };
+
+// An extension may use the keys with this prefix without a grant.
+std::string extension_key_prefix(std::string_view extension);
 
 // The rights of the built-in role.
 Role admin_role();

@@ -104,6 +104,11 @@ json::object whoami_json(const Principal& principal, KvAccessMode mode) {
                    {"expires_at_ms", expiry_json(principal.expires_ms)},
                    {"mode", mode_name(mode)}};
   add_rights(principal.rights, &out);
+  if (!principal.verdict) return out;
+  json::array& groups = out["groups"].emplace_array();
+  for (const std::string& group : principal.verdict->groups) {
+    groups.emplace_back(group.substr(kGroupPrefix.size()));
+  }
   return out;
 }
 

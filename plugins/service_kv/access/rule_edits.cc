@@ -45,15 +45,21 @@ std::string checked_name(std::string name) {
 
 std::string checked_identity(std::string identity) {
   if (identity == kAnonymous) return identity;
+  if (is_external_identity(identity)) {
+    if (is_external_name(std::string_view(identity).substr(identity.find(':') + 1)))
+      return identity;
+    reject("invalid identity " + shown(identity) +
+           ": the name must be 1 to 512 bytes of UTF-8 without control characters");
+  }
   std::string_view name = identity;
   name.remove_prefix(name.starts_with("cert:") ? 5 : name.size());
   if (name.starts_with("*.")) name.remove_prefix(2);
   const auto is_invalid = [](unsigned char c) { return c < ' ' || c == 0x7f || c == '*'; };
   if (name.empty() || name.size() > kMaxCertificateNameBytes ||
       std::any_of(name.begin(), name.end(), is_invalid)) {
-    reject(
-        "invalid identity " + shown(identity) +
-        ": use anonymous, cert:NAME or cert:*.DOMAIN; a token gets its roles when it is created");
+    reject("invalid identity " + shown(identity) +
+           ": use anonymous, cert:NAME, cert:*.DOMAIN, user:NAME, group:NAME or plugin:NAME; a "
+           "token gets its roles when it is created");
   }
   for (char& c : identity) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   return identity;
@@ -138,7 +144,9 @@ bool has_admin(const AccessRules& rules, uint64_t now_ms) {
   const auto is_admin_token = [now_ms](const auto& token) {
     return token.second.roles.contains(kAdminRole) && !token.second.expired(now_ms);
   };
-  const auto is_admin_grant = [](const auto& grant) { return grant.second.contains(kAdminRole); };
+  const auto is_admin_grant = [](const auto& grant) {
+    return grant.second.contains(kAdminRole) && !grant.first.starts_with(kPluginPrefix);
+  };
   return std::any_of(rules.tokens.begin(), rules.tokens.end(), is_admin_token) ||
          std::any_of(rules.grants.begin(), rules.grants.end(), is_admin_grant);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "cluster/observe.h"
 #include "cluster/replica_problems.h"
 #include "cluster/split_guard.h"
 #include "layout/outages.h"
@@ -74,6 +75,25 @@ void look_at_leader(const ClusterView& view, GroupSummary* out) {
   if (out->stalled && map.parent_of(out->group) != 0 && map.children_of(out->group) == 0) {
     out->readable = 0;
   }
+}
+
+// Without the leader's report, the group has a quorum if all replicas that report still follow it.
+void look_at_followers(const ClusterView& view, GroupSummary* out) {
+  uint32_t leader = 0;
+  Voters voters;
+  for (const ReplicaPlacement& replica : view.topology->placement(out->group)) {
+    if (replica.role == ReplicaRole::learner) continue;
+    const GroupReport* report = report_of(view, replica.node_number, out->group);
+    voters.add(report != nullptr, report != nullptr);
+    if (!report) continue;
+    if (!report->quorum_reachable || (leader != 0 && report->leader != leader)) return;
+    leader = report->leader;
+  }
+  const auto member = view.members.find(leader);
+  if (member == view.members.end() || !member->second.may_still_lead) return;
+  const uint32_t running = voters.answering + 1;
+  out->has_quorum = running >= voters.quorum(0);
+  out->writable = running >= voters.quorum(view.topology->quorums_of(out->group).first);
 }
 
 bool any_node_reports(const ClusterView& view, std::string_view topic) {
@@ -170,6 +190,7 @@ GroupSummary summarize(const ClusterView& view, uint32_t group) {
     look_at_leader(view, &out);
   } else {
     out.good_voters = std::min(out.readable, out.voters);
+    look_at_followers(view, &out);
   }
   if (group == kControlGroup && !members_without_control(view).empty()) out.rebuilding = true;
   // Those that are still to be made count as missing, also where there is no node for them.
@@ -182,18 +203,19 @@ ClusterState state_of(const ClusterView& view, const std::vector<GroupSummary>& 
   if (!view.topology || groups.empty()) return ClusterState::unavailable;
   ClusterState state = may_be_split_off(view) ? ClusterState::degraded : ClusterState::healthy;
   if (any_node_reports(view, kRulesUnconfirmedTopic)) state = ClusterState::degraded;
-  if (has_dead_member(view)) state = ClusterState::degraded;
+  if (has_dead_member(view) || !view.blocked.empty()) state = ClusterState::degraded;
   if (view.rules_unconfirmed) state = ClusterState::read_only;
   for (const GroupSummary& group : groups) {
     ClusterState own = ClusterState::healthy;
-    if (!group.writable || group.stalled || group.leader->no_space || group.good_voters == 0) {
+    const bool is_full = group.leader && group.leader->no_space;
+    if (!group.writable || group.stalled || is_full || group.good_voters == 0) {
       // Without the control group all shards may still be written; a shard without a readable
       // replica serves not even stale reads.
       own = group.group == kControlGroup ? ClusterState::degraded
             : group.readable != 0        ? ClusterState::read_only
                                          : ClusterState::unavailable;
     } else if (group.good_voters < group.voters || group.low_on_space || group.rebuilding ||
-               may_have_stuck_locks(*group.leader)) {
+               !group.leader || may_have_stuck_locks(*group.leader)) {
       own = ClusterState::degraded;
     }
     state = std::max(state, own);

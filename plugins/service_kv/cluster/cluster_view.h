@@ -22,6 +22,9 @@ struct MemberView {
   std::string api_address;
   std::string version;         // "": unknown
   uint64_t down_since_ms = 0;  // 0: it has responded
+  // It has not reported for so long that replicas would have noticed a failure. If they still
+  // follow it, only some of its event loops are blocked.
+  bool may_still_lead = false;
 };
 
 // What was gathered.
@@ -34,6 +37,7 @@ struct ClusterView {
   std::vector<std::string> notices;  // settings that differ
   std::map<uint32_t, MemberView> members;
   std::map<uint32_t, NodeReport> reports;  // of those that answered
+  std::map<uint32_t, NodeNotice> blocked;  // the nodes that cannot report, with the reason
   std::map<uint32_t, NodeUsage> usage;     // by node; only after Gatherer::gather_with_usage()
 
   std::string node_id;                               // of this node

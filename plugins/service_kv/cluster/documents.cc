@@ -276,7 +276,8 @@ Document ready_document(const ClusterView& view) {
   const std::vector<GroupSummary> groups = summaries_of(view);
   const ClusterState state = state_of(view, groups);
   const bool ready = view.waiting_for.empty() && state != ClusterState::unavailable &&
-                     all_shards_have_quorum(groups) && !view.rules_unconfirmed;
+                     all_shards_have_quorum(groups) && !view.rules_unconfirmed &&
+                     !view.blocked.contains(view.topology->own_number);
   json::object out;
   out["ready"] = ready;
   out["state"] = state_name(state);

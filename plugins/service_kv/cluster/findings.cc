@@ -158,6 +158,10 @@ class ProblemFinder {
     std::vector<std::string> entries;
     for (const auto& [number, member] : view_.members) {
       if (view_.reports.contains(number)) continue;
+      if (const auto blocked = view_.blocked.find(number); blocked != view_.blocked.end()) {
+        add_for_nodes({problem_with_topic(blocked->second.topic), blocked->second.text, {number}});
+        continue;
+      }
       const std::string since = "since " + rfc3339_text(member.down_since_ms) + ")";
       problem.nodes.insert(number);
       problem.message = node_label(view_, number) + " is down (no response " + since;

@@ -7,6 +7,7 @@
 #include "cluster/settings_notices.h"
 #include "cluster/stop_safety.h"
 #include "cluster/usage_estimator.h"
+#include "grey/glue/blocked_loop.h"
 #include "grey/peer_directory.h"
 #include "grey/peers.h"
 #include "runtime/loops.h"
@@ -25,6 +26,23 @@ class HealthVisitor final : public MemberVisitor {
   }
   std::map<std::string, MemberHealth> health;
 };
+
+std::optional<NodeNotice> blocked_loop_notice(const NodeReport& report) {
+  for (const NodeNotice& notice : report.notices) {
+    if (notice.topic == kBlockedLoopTopic || notice.topic == kLoopDiskWaitTopic) return notice;
+  }
+  return std::nullopt;
+}
+
+// A node that is starting or has a blocked loop reports no number, and counts as not responding.
+// A report without some replicas could be mistaken for one of a node that has lost them.
+void add_report(uint32_t node, NodeReport report, ClusterView* view) {
+  if (report.number != 0) {
+    view->reports.emplace(node, std::move(report));
+  } else if (const auto notice = blocked_loop_notice(report)) {
+    view->blocked.emplace(node, *notice);
+  }
+}
 
 }  // namespace
 
@@ -88,6 +106,7 @@ Async<ClusterView> Gatherer::ask_self() {
   // Taken first, so that the report is about the same topology.
   ClusterView view = empty_view();
   NodeReport report = co_await collect();
+  if (const auto notice = blocked_loop_notice(report)) view.waiting_for = notice->text;
   view.reports.emplace(report.number, std::move(report));
   co_return view;
 }
@@ -133,14 +152,17 @@ Async<ClusterView> Gatherer::ask_all() {
     const bool valid = decode_report(rpc_body(reply), &report) &&
                        (report.number == node || report.number == 0) &&
                        std::ranges::is_sorted(report.groups, {}, &GroupReport::group);
-    // A node that is still starting reports no number, and counts as not responding.
-    if (valid && report.number != 0) view.reports.emplace(node, std::move(report));
+    if (valid) add_report(node, std::move(report), &view);
     return valid;
   };
   Async<> replies = shared_->rpc->ask_members(
       &scope_, others, rpc_head(MessageType::report_request), deadline_ns, accept);
   std::optional<NodeReport> own = co_await scope_.with_deadline(collect(), deadline_ns);
-  if (own) view.reports.emplace(own->number, std::move(*own));
+  if (own && blocked_loop_notice(*own)) {
+    add_report(topology_ ? topology_->own_number : 0, std::move(*own), &view);
+  } else if (own) {
+    view.reports.emplace(own->number, std::move(*own));
+  }
   co_await replies;
 
   view.as_of_ms = host_->clock()->wall_ms();
@@ -160,6 +182,10 @@ Async<NodeReport> Gatherer::collect() {
   report.number = topology_ ? topology_->own_number : 0;
   report.version = identity.version;
   report.notices = notices_of(host_);
+  if (blocked_loop_notice(report)) {
+    report.number = 0;
+    co_return report;
+  }
   if (scope_.stopping()) co_return report;
   fill_facts(&report);
   const auto groups_of = [this](uint32_t loop) {
@@ -239,6 +265,10 @@ bool Gatherer::on_request(PeerCaller caller, ByteView body) {
 
 void Gatherer::fill_members(ClusterView* view) {
   if (!view->topology) return;
+  // Followers notice within two election timeouts, or when the link has been silent for three.
+  const uint64_t failure_noticed_ms =
+      4 * host_->config()->duration_ns("consensus.election_timeout", 1'000'000'000) / 1'000'000 +
+      1'000;
   HealthVisitor health;
   if (membership_) membership_->visit(&health);
   const Identity own = own_identity(host_);
@@ -251,6 +281,8 @@ void Gatherer::fill_members(ClusterView* view) {
     }
     if (!view->reports.contains(member->number)) {
       out.down_since_ms = history_.down_since_ms(member->number, view->as_of_ms);
+      out.may_still_lead = view->blocked.contains(member->number) ||
+                           view->as_of_ms >= out.down_since_ms + failure_noticed_ms;
     }
     out.api_address = member->api_address;
     PeerInfo info{};

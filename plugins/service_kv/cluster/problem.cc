@@ -3,6 +3,8 @@
 #include <iterator>
 #include <utility>
 
+#include "grey/glue/blocked_loop.h"
+
 namespace grey::kv {
 namespace {
 
@@ -158,6 +160,25 @@ constexpr ProblemKind kProblemKinds[] = {
      "Start the node that is down, or remove the stated obstacle. The rebuild then continues "
      "automatically.",
      kOnClient, "greyctl cluster jobs"},
+    {ProblemCode::loop_blocked, "node.loop_blocked", kCritical,
+     "The node exits after runtime.blocked_loop_timeout, and its log has a backtrace. If that "
+     "recurs, start the node without the named plugin.",
+     kOnNode, kJournalCommand},
+    {ProblemCode::loop_disk_wait, "node.disk_stalled", kCritical,
+     "Check the node's disk. The node resumes automatically when the disk responds.", kOnNode,
+     "journalctl -k -p warning -n 100"},
+    {ProblemCode::plugin_workers, "plugins.workers_blocked", kWarning,
+     "Check what the plugin waits for, such as a remote service or the disk.", kOnNode,
+     kJournalCommand},
+    {ProblemCode::plugin_metrics, "plugins.invalid_metric", kWarning,
+     "The other metrics are not affected. Report the series to the plugin's author.", kOnNode,
+     kJournalCommand},
+    {ProblemCode::plugin_failed, "plugins.failed", kWarning,
+     "The node keeps serving without the extension. Correct the cause, then restart the node.",
+     kOnNode, kJournalCommand, kStopsNode},
+    {ProblemCode::plugin_problem, "plugins.problem", kWarning,
+     "The plugin keeps trying. Correct the cause that the message names.", kOnNode,
+     kJournalCommand},
 };
 
 constexpr bool has_every_code_in_order() {
@@ -180,7 +201,13 @@ constexpr std::pair<std::string_view, ProblemCode> kProblemTopics[] = {
     {"encryption.keys", ProblemCode::keys_unavailable},
     {kInterruptedImportTopic, ProblemCode::import_interrupted},
     {kKeyspacePortTopic, ProblemCode::keyspace_port},
+    {kBlockedLoopTopic, ProblemCode::loop_blocked},
+    {kLoopDiskWaitTopic, ProblemCode::loop_disk_wait},
     {"peers.relay.", ProblemCode::relayed},
+    {"plugins.failed.", ProblemCode::plugin_failed},
+    {"plugins.metrics.", ProblemCode::plugin_metrics},
+    {"plugins.problem.", ProblemCode::plugin_problem},
+    {"plugins.workers.", ProblemCode::plugin_workers},
     {"raft.slow_disk", ProblemCode::slow_disk},
     {"restart", ProblemCode::restart_pending},
     {"tls.expiry", ProblemCode::certificate_expiry},

@@ -55,6 +55,12 @@ enum class ProblemCode {
   config_restart,
   keys_unavailable,
   rebuild_blocked,
+  loop_blocked,
+  loop_disk_wait,
+  plugin_workers,
+  plugin_metrics,
+  plugin_failed,
+  plugin_problem,
   count,
 };
 

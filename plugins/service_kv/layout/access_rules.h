@@ -53,7 +53,7 @@ struct AccessRules {
   bool allow_plaintext = false;
   std::map<std::string, Role, std::less<>> roles;  // without the built-in one
   std::map<std::string, TokenRecord, std::less<>> tokens;
-  std::map<std::string, NameSet, std::less<>> grants;  // from "anonymous" or "cert:NAME" to roles
+  std::map<std::string, NameSet, std::less<>> grants;  // by identity, such as "cert:NAME"
 
   bool operator==(const AccessRules&) const = default;
 };

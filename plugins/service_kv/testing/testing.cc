@@ -405,6 +405,10 @@ Meter* TestHost::meter() noexcept {
 MetricsHub* TestHost::metrics_hub() noexcept {
   return &parts_->hub;
 }
+Object* TestHost::query(const char* interface_id) noexcept {
+  Object* found = node_->plugin_list ? node_->plugin_list->query(interface_id) : nullptr;
+  return found ? found : Service::query(interface_id);
+}
 Object* TestHost::interface_of(const char* interface_id) noexcept {
   const auto found = interfaces.find(interface_id);
   return found == interfaces.end() ? nullptr : found->second;

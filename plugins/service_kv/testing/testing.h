@@ -127,6 +127,7 @@ class TestHost final : public testkit::Service<Host> {
  public:
   TestHost(TestNode* node, uint32_t loops);
   ~TestHost();
+  Object* query(const char* interface_id) noexcept override;
   uint32_t loop_count() noexcept override { return static_cast<uint32_t>(loops.size()); }
   Loop* loop(uint32_t index) noexcept override { return loops[index].get(); }
   Workers* workers() noexcept override;
@@ -164,6 +165,7 @@ class TestNode {
   TestNode(Network* network, std::string address, std::string name, uint8_t uuid);
   ~TestNode();
   void boot(uint32_t loops);
+  Object* plugin_list = nullptr;  // for the host's query()
   void kill();
   bool running() const { return host != nullptr; }
   PeerInfo hello(uint32_t number) const;
