@@ -25,7 +25,11 @@ import bulk_load
 from clusters import BenchError
 from scale_cluster import SLOWEST_STEP_S, Figures, ScaleCluster, alternate, disk_bytes_written, progress, run_measured
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "add_ons"))
+from issuer import Issuer  # noqa: E402
+
 SMALL_KEYS = 100_000
+POD_CLAIMS = "x" * 300  # makes a JWT as long as a pod's, about 1,000 bytes
 Rows = Iterator[tuple[str, Figures]]
 
 
@@ -109,19 +113,27 @@ class Benchmark:
             yield from self.compare({"no TLS": self.small(stack, 0), "TLS": self.small(stack, 1, tls=True)})
 
     def tokens(self) -> Rows:
-        """One cluster in both modes, because two clusters differ by more than the effect."""
+        """One cluster in all modes, because two clusters differ by more than the effect."""
         with ExitStack() as stack:
-            cluster = self.small(stack, 0)
+            cluster = stack.enter_context(self.scratch(SMALL_KEYS))
+            issuer = Issuer(Path(stack.enter_context(tempfile.TemporaryDirectory())))
+            stack.callback(issuer.close)
+            cluster.configure(self.options.memory, issuer=issuer.url)
+            cluster.start()
+            cluster.bench("load", "--connections", 48, "--pipeline", 8)
             cluster.call("/v1/access/roles", {"name": "load", "read": [""], "write": [""]})
             admin, load = (cluster.call("/v1/access/tokens", {"name": role, "roles": [role], "ttl": "1d"})["secret"]
                            for role in ("admin", "load"))
+            subprocess.run(cluster.ctl("access", "grant", "user:pod", "--role", "load"), stdout=subprocess.DEVNULL,
+                           check=True)
+            tokens = {"no access control": "", "tokens": load, "JWT": issuer.token("pod", pod=POD_CLAIMS)}
 
             def switch(name: str) -> None:
-                cluster.call("/v1/access/enable" if name == "tokens" else "/v1/access/disable", {}, admin)
-                cluster.token = load if name == "tokens" else ""
+                cluster.token = tokens[name]
+                cluster.call("/v1/access/enable" if cluster.token else "/v1/access/disable", {}, admin)
 
             for operation in ("get", "put"):
-                modes = {"no access control": cluster, "tokens": cluster}
+                modes = dict.fromkeys(tokens, cluster)
                 for name, figures in alternate(modes, operation, self.options.rounds, switch).items():
                     yield f"{operation}, {name}", figures
 

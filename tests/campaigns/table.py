@@ -117,7 +117,7 @@ CLUSTERS = [
              python("faults/power_cuts_test.py", *CRASH_SWEEPS, "MixedEngines.test_steps_of_encrypted_rocksdb",
                     "MixedEngines.test_steps_of_lmdb"), ["build-tests"]),
     *parts("overload", python("overload/overload_test.py", *(f"--long --part {k}/4" for k in range(1, 5))), 1,
-           minutes=20),
+           minutes=20, needs=["build-tests"]),
     # Both engines at once, however many cores there are: each takes 50 minutes.
     Campaign("soak", 52, python("combined/soak.py", *(f"--engine {engine}" for engine in ENGINES)), jobs=2),
 ]

@@ -73,8 +73,9 @@ def generate(build: Path) -> str:
         node, etcd_port = cluster.nodes[0], Ports.take()
         with open(node.config_file, "a", encoding="utf-8") as config:
             config.write("\n  encryption: {key_provider: file}\n")  # the file ends in the security section
-            config.write(f"\nplugins:\n  api: [http, resp, etcd]\n  options:\n    resp:\n"
+            config.write(f"\nplugins:\n  api: [http, resp, etcd]\n  authenticator: [jwt]\n  options:\n    resp:\n"
                          f"      address: 127.0.0.1:{Ports.take()}\n    etcd:\n      address: 127.0.0.1:{etcd_port}\n")
+            config.write(f"    jwt: {{issuer: issuer, audience: grey, jwks_file: {directory}/keys.json}}\n")
             config.write(f"    file:\n      path: {master_key_file(cluster)}\n")
         cluster.start().wait_healthy(60)
         rows = scrape_all(node, etcd_port)

@@ -4,7 +4,7 @@
 add_custom_target(fuzz_targets)
 add_library(fuzz_replay_main OBJECT EXCLUDE_FROM_ALL replay_main.cc)
 # These get a tenth of the inputs, and all of them as NAME_extended.
-set(slow_targets bolt_fuzz import_fuzz lua_fuzz repository_fuzz resp_fuzz tls_record_fuzz)
+set(slow_targets bolt_fuzz import_fuzz jwt_fuzz lua_fuzz repository_fuzz resp_fuzz tls_record_fuzz)
 
 function(grey_add_fuzz_target name)
   add_executable(${name} EXCLUDE_FROM_ALL ${name}.cc)
@@ -54,5 +54,6 @@ grey_add_fuzz_target(table_block_fuzz storage_rocksdb_objects)
 grey_add_fuzz_target(import_fuzz greyctl_parsers)
 grey_add_fuzz_target(repository_fuzz greyctl_core)
 grey_add_fuzz_target(bolt_fuzz greyctl_core api_etcd_objects)
+grey_add_fuzz_target(jwt_fuzz authenticator_jwt_objects)
 grey_add_fuzz_target(master_keys_fuzz key_provider_command_objects grey::testkit)
 grey_add_fuzz_target(key_ring_fuzz greyd_encryption)

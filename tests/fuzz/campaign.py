@@ -40,6 +40,7 @@ PARSERS = {
     "key_ring": r"kernel/encryption/key_ring",
     "lmdb": r"plugins/storage_lmdb/lmdb_(tree|page|cursor)",
     "lua": r"plugins/api_resp/lua/",
+    "jwt": r"plugins/authenticator_jwt/(jose_encoding|key_set|token_check)",
     "master_keys": r"sdk/include/grey/glue/master_keys|plugins/key_provider_command/redaction",
     "peer_port": r"kernel/peers/",
     "preflight": r"kernel/plugin/(preflight|elf|descriptor)",

@@ -27,7 +27,8 @@ class PluginAuthor(unittest.TestCase):
     def test_a_new_plugin_of_each_kind_works(self):
         """With g++, and with clang and its own library in a greyd that was built by g++."""
         compilers = {"": "", "-DCMAKE_CXX_COMPILER=clang++ -DCMAKE_CXX_FLAGS=-stdlib=libc++": "-R cluster"}
-        for kind in ("storage", "api", "metrics", "transport", "membership", "consensus", "key_provider"):
+        for kind in ("storage", "api", "metrics", "transport", "membership", "consensus", "key_provider", "authenticator",
+                     "extension"):
             self.author.check(f"greyctl plugin new {kind} new_{kind}")
             for compiler, tests in compilers.items():
                 with self.subTest(kind=kind, compiler=compiler):

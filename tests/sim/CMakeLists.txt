@@ -21,6 +21,7 @@ add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc 
   backup_call.cc bank_workload.cc list_workload.cc txn_call.cc txn_clients.cc txn_faults.cc txn_observer.cc txn_sender.cc
   change_observer.cc change_workload.cc lease_call.cc lease_client.cc lock_contender.cc prefix_listing.cc
   served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc combined/folder_lister.cc
+  combined/add_on_plugins.cc combined/feed_checker.cc
   child_process.cc membership_checker.cc plugin_file.cc plugin_plan.cc plugin_probe.cc sim_daemon_plugins.cc
   sweep_checker.cc combined/redis_call.cc combined/redis_workload.cc combined/token_operator.cc
   combined/quota_operator.cc combined/backup_agent.cc combined/cut_recorder.cc combined/retry_workload.cc
@@ -254,6 +255,12 @@ grey_add_combined_mutant_test(restored_views_are_provisional "a restored key is 
 grey_add_sim_test(sim_smoke_restored greysim --seeds 4006..4009 --nodes both --target kv --clients combined
   --require-mark "sim: restore: a restored key")
 grey_test_needs(sim_smoke_restored api_resp)
+grey_add_sim_test(sim_smoke_erased_control_replica greysim --seed 5212 --nodes 5 --target kv --clients combined
+  --require-mark "control: a node without state")
+grey_test_needs(sim_smoke_erased_control_replica api_resp)
+grey_add_sim_test(sim_smoke_add_ons greysim --seeds 6001..6004 --nodes both --target kv --clients combined
+  --require-mark "sim: add-ons:")
+grey_test_needs(sim_smoke_add_ons api_resp)
 
 # The arguments after `clients` are the violations that count as finding the bug.
 function(grey_add_split_mutant_test name first_seed clients)

@@ -91,8 +91,8 @@ void SimCluster::start(uint32_t number) {
   testkit::SimNode& machine = node(number);
   if (!held_[number - 1]) machine.power_on();
   if (machine.process() || held_[number - 1] || (tls_ && tls_->is_unfit(number))) return;
-  boot(number,
-       {&judge_, options_.target == Target::kv ? &members_judge_ : nullptr, &entry_observers_});
+  boot(number, {&judge_, options_.target == Target::kv ? &members_judge_ : nullptr,
+                &entry_observers_, feed_});
 }
 
 void SimCluster::boot(uint32_t number, const Judges& judges) {

@@ -44,6 +44,8 @@ class SimCluster {
   const kv::ShardMap& map() const;
   // One that is not gone, from `first` on.
   uint32_t any_group(testkit::SimRandom* random, uint32_t first = 0) const;
+  // Nodes that start from now on run the plugins of combined/add_on_plugins.h.
+  void run_add_ons(FeedChecker* feed) { feed_ = feed; }
   void observe_entries(EntryObserver observer) { entry_observers_.push_back(std::move(observer)); }
   // See MembersJudge::on_reuse. Observers must forget the earlier group.
   void observe_reuse(std::function<void(uint32_t group)> observer) {
@@ -189,6 +191,7 @@ class SimCluster {
   RaftJudge lost_judge_;
   std::string violation_;
   std::vector<EntryObserver> entry_observers_;
+  FeedChecker* feed_ = nullptr;
   std::vector<std::function<void(uint32_t)>> reuse_observers_;
 };
 

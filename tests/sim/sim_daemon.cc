@@ -4,8 +4,11 @@
 #include <cstring>
 #include <iterator>
 
+#include "combined/add_on_plugins.h"
+#include "combined/feed_checker.h"
 #include "grey/credentials/node_names.h"
 #include "grey/glue/plugin.h"
+#include "grey/plugin_list.h"
 #include "grey/service.h"
 #include "grey/testkit/sim_network.h"
 #include "sim_variety.h"
@@ -130,12 +133,24 @@ bool SimDaemon::start_plugins(const PluginSet& plugins) {
 
   if (!start_consensus() || !start_membership()) return false;
 
-  if (options_.target != Target::kv) return true;
+  return options_.target != Target::kv || start_service(plugins);
+}
+
+bool SimDaemon::start_service(const PluginSet& plugins) {
   const uint32_t machine = process_->node()->number();
+  if (judges_.feed) {
+    loaded_.push_back({"sim", make_sim_authenticator(process_->make_host("sim", {}))});
+    process_->interfaces[PluginList::kInterfaceId] = loaded_.back().plugin.get();
+  }
   if (!start_plugin(plugins.service, service_options(options_, machine))) return false;
   kv_ = query_interface<KvService>(loaded_.back().plugin.get());
-  if (!plugins.redis.descriptor) return true;
   process_->interfaces[KvService::kInterfaceId] = kv_.get();
+  if (judges_.feed) {
+    Host* feed_host = process_->make_host("feed", {{"prefix", kFeedPrefix}});
+    loaded_.push_back({"feed", make_sim_feed(feed_host, judges_.feed)});
+    if (!loaded_.back().plugin->start(nullptr).ok()) return false;
+  }
+  if (!plugins.redis.descriptor) return true;
   // The simulated clients do not speak TLS.
   const Ref<Plugin> plain = start_plugin(plugins.transport);
   if (!plain) return false;

@@ -136,6 +136,7 @@ class SimDaemon final : private PeerObserver {
   bool start_plugins(const PluginSet& plugins);
   Ref<Plugin> start_plugin(const testkit::SimPlugin& plugin,
                            const std::map<std::string, std::string>& options = {});
+  bool start_service(const PluginSet& plugins);  // and the plugins around it
   bool start_consensus();
   bool start_membership();
   // Returns null, and sets problem(), unless the plugin starts and provides the interface.

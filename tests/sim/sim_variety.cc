@@ -111,6 +111,11 @@ bool combines(const SimOptions& options, Feature feature) {
          has(options.seed, 43 + static_cast<uint64_t>(feature), 70);
 }
 
+bool runs_add_ons(const SimOptions& options) {
+  return options.clients == Clients::combined && options.seed > 6000 &&
+         !has_scripted_focus(options) && !limits_leases(options);
+}
+
 bool upgrades(const SimOptions& options) {
   return options.clients == Clients::combined && !has_scripted_focus(options) &&
          options.focus != TxnFocus::rebuilds && has(options.seed, 63, 30);

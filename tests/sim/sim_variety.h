@@ -45,6 +45,8 @@ bool has_dense_watches(const SimOptions& options);
 // What a seed of `--clients combined` may add to them.
 enum class Feature { redis, transactions, tokens, quotas, backups, retries, keyspaces };
 bool combines(const SimOptions& options, Feature feature);
+// The nodes run an authenticator and a change feed.
+bool runs_add_ons(const SimOptions& options);
 // Whether a `combined` cluster is bootstrapped at the previous feature level, and then upgraded.
 bool upgrades(const SimOptions& options);
 // Whether a `combined` cluster is bootstrapped from a backup; see restore/restored_keys.h.

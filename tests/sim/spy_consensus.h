@@ -20,10 +20,13 @@ namespace grey::sim {
 using EntryObserver = std::function<void(uint32_t machine, uint32_t group, const CommittedEntry&)>;
 
 // Who looks on.
+class FeedChecker;
+
 struct Judges {
   RaftJudge* raft = nullptr;
   MembersJudge* members = nullptr;  // null where no service decides who belongs to a group
   const std::vector<EntryObserver>* entries = nullptr;
+  FeedChecker* feed = nullptr;  // null: the node runs no authenticator and no extension
 };
 
 class SpyConsensus final : public testkit::Service<Consensus> {

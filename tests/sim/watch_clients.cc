@@ -30,6 +30,7 @@ WatchClients::WatchClients(SimCluster* cluster, ChangeObserver* truth)
     leases_.on_update(update, swept);
     workload_.check_lifetime(update);
     if (folders_) folders_->on_update(update);
+    if (feed_) feed_->on_update(update);
     check_fence(update);
     if (retries_) retries_->on_update(update);
   };
@@ -46,6 +47,7 @@ WatchClients::WatchClients(SimCluster* cluster, ChangeObserver* truth)
   if (combines(cluster->options(), Feature::redis)) redis_.emplace(cluster, truth_);
   if (combines(cluster->options(), Feature::tokens)) tokens_.emplace(cluster);
   if (cluster->options().clients == Clients::combined) folders_.emplace(cluster);
+  if (runs_add_ons(cluster->options())) cluster->run_add_ons(&feed_.emplace());
   if (combines(cluster->options(), Feature::quotas)) quotas_.emplace(cluster);
   if (combines(cluster->options(), Feature::backups)) backups_.emplace(cluster, truth_);
   if (combines(cluster->options(), Feature::retries)) retries_.emplace(cluster, &sender_);
@@ -146,6 +148,7 @@ void WatchClients::expect_data_loss() {
   if (retries_) retries_->expect_data_loss();
   leases_.set_checking(false);
   if (folders_) folders_->expect_data_loss();
+  if (feed_) feed_->set_checking(false);
   if (redis_) redis_->set_checking(false);
   for (WatchClient& watcher : watchers_) watcher.expect_data_loss();
 }
@@ -153,6 +156,7 @@ void WatchClients::expect_data_loss() {
 void WatchClients::end_data_loss() {
   may_lose_writes_ = false;
   fences_.clear();
+  if (feed_) feed_->set_checking(true);
   leases_.set_checking(true);
   if (redis_) redis_->set_checking(true);
   for (WatchClient& watcher : watchers_) watcher.end_data_loss();
@@ -167,6 +171,7 @@ std::string WatchClients::wind_up() {
   if (upgrade_ && !upgrade_->is_done()) return "the upgrade is not finalized";
   if (std::string wrong = deleter_ ? deleter_->wind_up() : ""; !wrong.empty()) return wrong;
   if (lease_limit_ && !lease_limit_->has_converged()) return "grants do not stop at max_leases";
+  if (std::string wrong = feed_ ? feed_->wind_up() : ""; !wrong.empty()) return wrong;
   if (truth_->has_leases()) return "the records or keys of an abandoned lease remain";
   // Its keys cannot expire until it is resolved, which takes longer than their TTLs.
   if (truth_->has_locks()) return "the lock of an abandoned transaction remains";

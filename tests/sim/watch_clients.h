@@ -10,6 +10,7 @@
 
 #include "change_workload.h"
 #include "combined/backup_agent.h"
+#include "combined/feed_checker.h"
 #include "combined/folder_lister.h"
 #include "combined/quota_operator.h"
 #include "combined/redis_workload.h"
@@ -58,6 +59,7 @@ class WatchClients {
   std::optional<RedisWorkload> redis_;
   std::optional<TokenOperator> tokens_;
   std::optional<FolderLister> folders_;
+  std::optional<FeedChecker> feed_;
   std::optional<QuotaOperator> quotas_;
   std::optional<BackupAgent> backups_;
   std::optional<RetryWorkload> retries_;

@@ -14,7 +14,7 @@ from coroutines import SERVICE, check_callbacks, check_coroutines
 # What a folder's files may include besides their own folder and the C++ and system libraries.
 # sdk stands on nothing; kernel and plugins on the sdk; a plugin on no other plugin; the CLI on the
 # descriptor's layout and on what judges certificates.
-KERNEL = re.compile(r"^(config|plugin|host|peers|daemon|offline|encryption|check)/")
+KERNEL = re.compile(r"^(config|plugin|host|peers|daemon|offline|encryption|check|containment)/")
 SDK = re.compile(r"^grey/")
 
 # Within a plugin, where its README says so: what stands below does not know what stands above.
@@ -23,7 +23,7 @@ LAYERS = {
     "plugins/service_kv": ["layout", "runtime", "shard", "request", "txn", "lease", "watch", "control", "split",
                            "rebuild", "backup", "hot", "reserved", "admin",
                            "cluster", "events", "sampling", "diagnostics", "upkeep", "recovery", "quota",
-                           "versioned", "access", "encryption"],
+                           "versioned", "authentication", "access", "extension", "encryption"],
 }
 
 # The directories of api_resp group files by feature, so its layers are assigned per file, lowest first.

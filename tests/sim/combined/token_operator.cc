@@ -3,8 +3,10 @@
 #include <boost/json/parse.hpp>
 
 #include "access/secrets.h"
+#include "combined/add_on_plugins.h"
 #include "combined/redis_call.h"
 #include "grey/glue/mark.h"
+#include "sim_variety.h"
 #include "single_response.h"
 
 namespace grey::sim {
@@ -45,6 +47,7 @@ void TokenOperator::change(const std::string& action, const std::string& argumen
 
 void TokenOperator::create_token() {
   const std::string name = "token-" + std::to_string(++tokens_);
+  if (runs_add_ons(cluster_->options())) try_external_tokens(name);
   // A node's own secrets are random, and would change the size of compressed snapshots.
   const std::string secret = std::string(kSecretPrefix) + kv::to_hex(kv::sha256(name));
   change("tokens/create",
@@ -68,6 +71,15 @@ void TokenOperator::revoke_token(const std::string& name, const std::string& sec
              if (wrote) cluster_->fail("a client wrote with the revoked " + name);
            });
          });
+}
+
+void TokenOperator::try_external_tokens(const std::string& name) {
+  try_token(kValidTokenPrefix + name, [](bool wrote) {
+    if (wrote) GREY_MARK("sim: add-ons: a client writes with an external token");
+  });
+  try_token("forged-" + name, [this](bool wrote) {
+    if (wrote) cluster_->fail("a client wrote with a token that the authenticator has rejected");
+  });
 }
 
 void TokenOperator::try_token(const std::string& secret, const std::function<void(bool)>& done) {

@@ -26,6 +26,7 @@ class TokenOperator {
   void change(const std::string& action, const std::string& arguments, const Changed& done);
   void create_token();
   void revoke_token(const std::string& name, const std::string& secret);
+  void try_external_tokens(const std::string& name);
   void try_token(const std::string& secret, const std::function<void(bool wrote)>& done);
 
   SimCluster* cluster_;
