@@ -203,8 +203,8 @@ runtime:
   # Default: true. Allowed: true or false. Since 0.1.
   #io_uring: true
   # How long an event loop may be blocked before greyd exits, so that it is restarted. Time in which
-  # the disk does not respond or the machine is paused does not count. With 0s, greyd never exits
-  # for this reason.
+  # the disk does not respond or the machine is paused does not count. Values below 5s count as 5s.
+  # With 0s, greyd never exits for this reason.
   # Default: 1m. Allowed: a duration from 0s to 24h, such as 150ms, 5s or 1m30s. Since 0.5.
   #blocked_loop_timeout: 1m
 

@@ -357,7 +357,7 @@ const KeySpec kKeys[] = {
      .since = "0.5",
      .doc = "How long an event loop may be blocked before greyd exits, so that it is restarted. "
             "Time in which the disk does not respond or the machine is paused does not count. "
-            "With 0s, greyd never exits for this reason.",
+            "Values below 5s count as 5s. With 0s, greyd never exits for this reason.",
      .slot = [](Config& c) -> std::int64_t& { return c.runtime.blocked_loop_timeout_ms; }},
 
     {.name = "limits.key",

@@ -8,12 +8,14 @@
 #include "grey/glue/bytes.h"
 #include "host/system_clock.h"
 #include "host/thread_name.h"
+#include "plugin/blame.h"
 
 namespace greyd {
 namespace {
 
 // Ordinary delays, such as those of a busy machine, must not cause writes to the disk.
 constexpr uint64_t kProbeDiskAfterMs = 2'000;
+constexpr uint64_t kQuietMs = 60'000;
 
 std::string holder_of(const ThreadStack& stack) {
   return stack.plugin.empty() ? "greyd" : "the plugin " + stack.plugin;
@@ -36,6 +38,8 @@ StallDetector::StallDetector(WatchdogSetup setup)
 
 void StallDetector::tick(uint64_t elapsed_ms) {
   elapsed_ms = std::min(elapsed_ms, 2 * period_ms());
+  now_ms_ += elapsed_ms;
+  if (setup_.is_starting) return sample_start();
   bool needs_probe = false;
   for (LoopState& state : loops_) {
     sample_loop(&state, elapsed_ms);
@@ -47,6 +51,16 @@ void StallDetector::tick(uint64_t elapsed_ms) {
   }
   publish_loop_notices();
   sample_workers(elapsed_ms);
+  if (setup_.refreshers) sample_refreshers();
+}
+
+void StallDetector::sample_start() {
+  if (now_ms_ < slow_start_ms_) return;
+  slow_start_ms_ *= 4;
+  const ThreadStack stack = capture_stack(setup_.loops.front()->thread());
+  log(grey::LogLevel::warning, "the node has been starting for " + whole_seconds(now_ms_) +
+                                   ", and is waiting for " + holder_of(stack));
+  log_stack(grey::LogLevel::warning, stack);
 }
 
 void StallDetector::sample_loop(LoopState* state, uint64_t elapsed_ms) {
@@ -64,7 +78,8 @@ void StallDetector::loop_has_resumed(const LoopState& state) {
   if (state.is_reported) {
     log(grey::LogLevel::info,
         loop_name(state.loop) + " runs again after " + whole_seconds(state.blocked_ms));
-  } else if (!state.stack.plugin.empty()) {
+  } else if (!state.stack.plugin.empty() && !state.waits_for_disk) {
+    quiet_until_ms_ = now_ms_ + kQuietMs;
     log(grey::LogLevel::warning, holder_of(state.stack) + " has held " + loop_name(state.loop) +
                                      " for " + std::to_string(state.blocked_ms) +
                                      " ms: run blocking work on the host's worker threads");
@@ -76,9 +91,11 @@ void StallDetector::examine(LoopState* state, uint64_t elapsed_ms, bool is_disk_
   const bool is_held = is_held_by_system(state->loop->thread_id());
   state->waits_for_disk = is_disk_stalled || is_held;
   if (!state->waits_for_disk) state->counted_ms += elapsed_ms;
-  const bool is_fatal = setup_.fatal_ms != 0 && state->counted_ms >= setup_.fatal_ms;
-  const bool is_due = is_fatal || state->blocked_ms >= kBlockedMs;
-  const bool is_short_block = setup_.logs_short_blocks && state->blocked_ms >= kShortBlockMs;
+  const bool is_due = state->blocked_ms >= kBlockedMs;
+  const bool is_fatal = is_due && setup_.fatal_ms != 0 && state->counted_ms >= setup_.fatal_ms;
+  const bool is_short_block =
+      setup_.logs_short_blocks ? state->blocked_ms >= kShortBlockMs
+                               : state->counted_ms >= kLoggedBlockMs && now_ms_ >= quiet_until_ms_;
   // A thread in an uninterruptible wait handles no signal.
   if ((is_due || is_short_block) && !is_held && !std::exchange(state->has_stack, true)) {
     state->stack = capture_stack(state->loop->thread());
@@ -89,9 +106,7 @@ void StallDetector::examine(LoopState* state, uint64_t elapsed_ms, bool is_disk_
             whole_seconds(state->blocked_ms) +
             (state->waits_for_disk ? ", and the disk does not respond" : "") +
             "; the node is not ready until the loop runs again");
-    for (const std::string& frame : state->stack.describe()) {
-      log(grey::LogLevel::error, "  at " + frame);
-    }
+    log_stack(grey::LogLevel::error, state->stack);
   }
   if (!is_fatal) return;
   setup_.end_process(holder_of(state->stack) + " has blocked " + loop_name(state->loop) + " for " +
@@ -136,6 +151,29 @@ void StallDetector::sample_workers(uint64_t elapsed_ms) {
     const std::string topic = "plugins.workers." + stall.plugin;
     setup_.notices->set(topic.c_str(), grey::NoticeKind::problem, problem.c_str());
   }
+}
+
+void StallDetector::sample_refreshers() {
+  std::set<std::string> stalled;
+  for (const void* table : setup_.refreshers->running_for(std::chrono::milliseconds(kBlockedMs))) {
+    if (const char* plugin = plugin_at(table)) stalled.insert(plugin);
+  }
+  const auto publish = [this](const std::string& plugin, const std::string& problem) {
+    const std::string topic = "plugins.problem." + plugin + ".refresher";
+    setup_.notices->set(topic.c_str(), grey::NoticeKind::problem, problem.c_str());
+  };
+  for (const std::string& plugin : stalled) {
+    if (stalled_refreshers_.erase(plugin) != 0) continue;
+    const std::string problem = "the plugin " + plugin + " is blocked in a metric refresher";
+    log(grey::LogLevel::warning, problem);
+    publish(plugin, problem);
+  }
+  for (const std::string& recovered : stalled_refreshers_) publish(recovered, "");
+  stalled_refreshers_ = std::move(stalled);
+}
+
+void StallDetector::log_stack(grey::LogLevel level, const ThreadStack& stack) const {
+  for (const std::string& frame : stack.describe()) log(level, "  at " + frame);
 }
 
 void StallDetector::log(grey::LogLevel level, const std::string& text) const {

@@ -17,6 +17,7 @@
 #include "grey/host.h"
 #include "grey/notices.h"
 #include "host/loop_thread.h"
+#include "host/refresher_list.h"
 
 namespace greyd {
 
@@ -28,9 +29,13 @@ struct WatchdogSetup {
   grey::Notices* notices = nullptr;
   std::function<void()> access_disk;  // see DiskProbe
   // Ends the process. It is called when a loop has been blocked for `fatal_ms`, unless that is 0.
+  // A loop is always reported first, by which time the disk has been probed.
   std::function<void(const std::string& reason)> end_process;
   uint64_t fatal_ms = 0;
   bool logs_short_blocks = false;  // for greyd --check-plugins
+  // A plugin's start may block loop 0 for any time, so a slow one is only logged.
+  bool is_starting = false;
+  const RefresherList* refreshers = nullptr;  // optional
 };
 
 // The decisions, without a thread or a clock. It adds no work to the loops: it only samples their
@@ -38,8 +43,10 @@ struct WatchdogSetup {
 class StallDetector {
  public:
   static constexpr uint64_t kShortBlockMs = 100;
-  static constexpr uint64_t kBlockedMs = 5'000;  // from then on, the health checks fail
+  static constexpr uint64_t kLoggedBlockMs = 2'500;  // at most once a minute
+  static constexpr uint64_t kBlockedMs = 5'000;      // from then on, the health checks fail
   static constexpr uint64_t kStalledWorkersMs = 15'000;
+  static constexpr uint64_t kSlowStartMs = 30'000;
 
   explicit StallDetector(WatchdogSetup setup);
 
@@ -65,7 +72,10 @@ class StallDetector {
   void loop_has_resumed(const LoopState& state);
   void examine(LoopState* state, uint64_t elapsed_ms, bool is_disk_stalled);
   void publish_loop_notices();
+  void sample_start();
   void sample_workers(uint64_t elapsed_ms);
+  void sample_refreshers();
+  void log_stack(grey::LogLevel level, const ThreadStack& stack) const;
   void log(grey::LogLevel level, const std::string& text) const;
 
   const WatchdogSetup setup_;
@@ -74,6 +84,10 @@ class StallDetector {
   std::string blocked_notice_;
   std::string disk_notice_;
   std::set<std::string> stalled_plugins_;
+  std::set<std::string> stalled_refreshers_;  // by plugin
+  uint64_t now_ms_ = 0;
+  uint64_t quiet_until_ms_ = 0;
+  uint64_t slow_start_ms_ = kSlowStartMs;
 };
 
 // Runs a StallDetector on a thread of its own. The loops must keep running while it exists.

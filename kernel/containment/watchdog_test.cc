@@ -48,11 +48,15 @@ class StallDetectorTest : public ::testing::Test {
                                    &notices,
                                    std::move(access_disk),
                                    [this](const std::string& reason) { ended = reason; },
-                                   fatal_ms});
+                                   fatal_ms,
+                                   false,
+                                   is_starting,
+                                   metrics.refreshers()});
   }
-  void block_loop() {
+  void block_loop() { block_loop(gate); }
+  void block_loop(const Gate& until) {
     const auto entered = std::make_shared<std::promise<void>>();
-    grey::post(loops.loop(1), [entered, wait = gate.waiter()] {
+    grey::post(loops.loop(1), [entered, wait = until.waiter()] {
       entered->set_value();
       wait();
     });
@@ -75,6 +79,7 @@ class StallDetectorTest : public ::testing::Test {
   WorkerShares workers{metrics.meter()};
   Gate gate;
   std::string ended;
+  bool is_starting = false;
   std::optional<StallDetector> detector;
 };
 
@@ -105,6 +110,63 @@ TEST_F(StallDetectorTest, ABlockedLoopIsNamedUntilItRunsAgain) {
   pass_seconds(1);
   EXPECT_THAT(notices.texts, IsEmpty());
   EXPECT_THAT(log.text(), HasSubstr("event loop 1 runs again"));
+}
+
+TEST_F(StallDetectorTest, AShorterBlockIsLoggedButNeverFatal) {
+  watch(1000);
+  // A block is not logged if the disk probe's thread has not run between two ticks.
+  while (log.text().empty()) {
+    Gate short_block;
+    block_loop(short_block);
+    for (int second = 0; second < 4; ++second) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+      pass_seconds(1);
+    }
+    short_block.open();
+    loops.on(1, [] {});
+    loops.on(1, [] {});
+    detector->tick(0);
+  }
+  EXPECT_EQ(ended, "");
+  EXPECT_THAT(log.text(), HasSubstr("has held event loop 1 for 4000 ms"));
+}
+
+TEST_F(StallDetectorTest, ASlowStartIsLoggedButNeverFatal) {
+  is_starting = true;
+  watch(5000);
+  block_loop();
+  pass_seconds(29);
+  EXPECT_EQ(log.text(), "");
+  pass_seconds(1);
+  EXPECT_THAT(log.text(), HasSubstr("the node has been starting for 30 s"));
+  EXPECT_EQ(ended, "");
+}
+
+TEST_F(StallDetectorTest, ABlockedRefresherIsSkippedAndNamed) {
+  struct Refresher final : grey::MetricRefresher {
+    void refresh() noexcept override { call(); }
+    std::function<void()> call;
+  } blocked, working;
+  std::atomic<int> refreshes = 0;
+  blocked.call = gate.waiter();
+  working.call = [&] { ++refreshes; };
+  RefresherList list;
+  list.add(&blocked);
+  list.add(&working);
+  detector.emplace(WatchdogSetup{{}, &workers, &log, &notices, [] {}, {}, 0, false, false, &list});
+  std::thread scrape([&] { list.refresh(); });
+  while (list.running_for({}).empty()) std::this_thread::yield();
+  list.refresh();
+  EXPECT_EQ(refreshes, 1);
+  while (notices.texts.empty()) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    detector->tick(100);
+  }
+  EXPECT_THAT(log.text(), HasSubstr("the plugin this_test is blocked in a metric refresher"));
+  gate.open();
+  scrape.join();
+  detector->tick(100);
+  EXPECT_THAT(notices.texts, IsEmpty());
 }
 
 TEST_F(StallDetectorTest, APauseOfTheProcessDoesNotCount) {

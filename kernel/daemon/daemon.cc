@@ -15,6 +15,7 @@
 #include "daemon/unix_socket.h"
 #include "grey/api.h"
 #include "grey/metrics.h"
+#include "host/running_task.h"
 #include "plugin/blame.h"
 #include "plugin/descriptor_check.h"
 #include "plugin/library.h"
@@ -196,7 +197,10 @@ void Daemon::start() {
   }
   inspection_.add_settings(shown_settings(parts_.config));
   StartFailure failure = prepare_data();
-  if (failure.exit_status == 0) failure = start_plugins();
+  if (failure.exit_status == 0) {
+    const Watchdog slow_starts(watchdog_setup(true));
+    failure = start_plugins();
+  }
   if (failure.exit_status != 0) {
     shut_down("start", with_config_key(failure.message, parts_.config));
     exit_status_ = failure.exit_status;
@@ -204,7 +208,7 @@ void Daemon::start() {
   }
   log_addresses();
   reserve_.start();
-  start_watchdog();
+  watchdog_ = std::make_unique<Watchdog>(watchdog_setup(false));
   log(grey::LogLevel::info, "started");
   if (exit_status_ == 0) notify_systemd();
   if (!parts_.on_ready) return;
@@ -244,8 +248,10 @@ bool Daemon::load_plugin_at(size_t index, std::string* error) {
   const PluginEntry entry = load_plugin(file, error);
   if (!entry) return false;
   note_plugin_code(name, reinterpret_cast<const void*>(entry));
-  grey::Ref<grey::Plugin> plugin =
-      create_plugin(entry, make_host(file, values_of(specs, own)), error);
+  grey::Host* own_host = make_host(file, values_of(specs, own));
+  running_task_table = reinterpret_cast<const void*>(entry);  // an exception leaves no frame
+  grey::Ref<grey::Plugin> plugin = create_plugin(entry, own_host, error);
+  running_task_table = nullptr;
   if (!plugin) {
     *error = "plugin " + name + ": " + *error;
     return false;
@@ -306,9 +312,10 @@ grey::Host* Daemon::make_host(const PluginFile& file, ConfigValues options) {
   return hosts_.back().get();
 }
 
-// Not earlier, because a plugin's start() may block loop 0.
-void Daemon::start_watchdog() {
+WatchdogSetup Daemon::watchdog_setup(bool is_starting) {
   WatchdogSetup setup;
+  setup.is_starting = is_starting;
+  setup.refreshers = metrics_.refreshers();
   for (uint32_t i = 0; i < loops_.count(); ++i) setup.loops.push_back(loops_.loop(i));
   setup.workers = &plugin_workers_;
   setup.log = &log_;
@@ -320,7 +327,7 @@ void Daemon::start_watchdog() {
   };
   setup.fatal_ms = static_cast<uint64_t>(parts_.config.runtime.blocked_loop_timeout_ms);
   setup.logs_short_blocks = parts_.check_plugins;
-  watchdog_ = std::make_unique<Watchdog>(std::move(setup));
+  return setup;
 }
 
 bool Daemon::start_peers(std::string* error) {

@@ -103,7 +103,7 @@ class Daemon {
   bool load_plugin_at(size_t index, std::string* error);
   grey::Host* make_host(const PluginFile& file, ConfigValues options);
   bool start_peers(std::string* error);
-  void start_watchdog();
+  WatchdogSetup watchdog_setup(bool is_starting);
   void log_addresses();
   void notify_systemd();
   void own_entry_found(const std::string& host);

@@ -5,6 +5,7 @@ add_library(greyd_host STATIC
   connection_quota.cc connector.cc descriptor_budget.cc io_threads.cc local_file.cc local_files.cc
   log_sink.cc log_text.cc log_writer.cc loop_group.cc loop_ports.cc loop_thread.cc machine_limits.cc
   metric_registry.cc
+  refresher_list.cc
   metric_series.cc os_status.cc outbox.cc own_addresses.cc pending_call.cc reactor.cc resolver.cc send_queue.cc
   socket_address.cc socket_datagram.cc socket_listener.cc socket_net.cc socket_stream.cc
   standard_streams.cc system_clock.cc system_random.cc thread_slice.cc timer_queue.cc worker_pool.cc)

@@ -119,10 +119,7 @@ grey::Instrument* MetricRegistry::TransientFace::instrument(grey::MetricKind kin
 }
 
 void MetricRegistry::HubFace::visit(grey::MetricVisitor* visitor) noexcept {
-  {
-    std::lock_guard lock(registry_.refreshers_mutex_);
-    for (grey::MetricRefresher* refresher : registry_.refreshers_) refresher->refresh();
-  }
+  registry_.refreshers_.refresh();
   struct Shown {
     const std::string* name;
     const Family* family;
@@ -148,14 +145,11 @@ void MetricRegistry::HubFace::visit(grey::MetricVisitor* visitor) noexcept {
 }
 
 void MetricRegistry::HubFace::add_refresher(grey::MetricRefresher* refresher) noexcept {
-  std::lock_guard lock(registry_.refreshers_mutex_);
-  registry_.refreshers_.push_back(refresher);
+  registry_.refreshers_.add(refresher);
 }
 
 void MetricRegistry::HubFace::remove_refresher(grey::MetricRefresher* refresher) noexcept {
-  std::lock_guard lock(registry_.refreshers_mutex_);
-  auto& all = registry_.refreshers_;
-  all.erase(std::remove(all.begin(), all.end(), refresher), all.end());
+  registry_.refreshers_.remove(refresher);
 }
 
 }  // namespace greyd

@@ -11,6 +11,7 @@
 #include "grey/meter.h"
 #include "grey/transient_meter.h"
 #include "host/borrowed.h"
+#include "host/refresher_list.h"
 
 namespace greyd {
 
@@ -29,6 +30,7 @@ class MetricRegistry {
 
   grey::Meter* meter() { return &meter_; }
   grey::MetricsHub* hub() { return &hub_; }
+  const RefresherList* refreshers() const { return &refreshers_; }
 
   // The arguments of Meter::instrument().
   struct Request {
@@ -99,8 +101,7 @@ class MetricRegistry {
   HubFace hub_{*this};
   std::mutex families_mutex_;
   std::map<std::string, std::unique_ptr<Family>> families_;
-  std::mutex refreshers_mutex_;
-  std::vector<grey::MetricRefresher*> refreshers_;
+  RefresherList refreshers_;
 };
 
 }  // namespace greyd

@@ -12,10 +12,14 @@ namespace greyd {
 // The task's function table, which is in the module that created it. Signal handlers read it.
 inline thread_local const void* volatile running_task_table = nullptr;
 
-inline void run_task(grey::Task* task) {
+inline const void* function_table_of(const void* object) {
   const void* table = nullptr;
-  std::memcpy(&table, static_cast<const void*>(task), sizeof(table));
-  running_task_table = table;
+  std::memcpy(&table, object, sizeof(table));
+  return table;
+}
+
+inline void run_task(grey::Task* task) {
+  running_task_table = function_table_of(task);
   task->run();
   running_task_table = nullptr;
 }

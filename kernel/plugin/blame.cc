@@ -10,6 +10,7 @@
 #include <atomic>
 #include <csignal>
 #include <cstdint>
+#include <cstdlib>
 #include <cstring>
 #include <iterator>
 
@@ -34,14 +35,6 @@ const char* signal_texts[NSIG];  // filled in advance: strsignal() is not async-
 
 iovec part(const char* text) {
   return {const_cast<char*>(text), std::strlen(text)};
-}
-
-const char* plugin_at(const void* place) {
-  const auto address = reinterpret_cast<uintptr_t>(place);
-  for (size_t code = 0; code < code_count; ++code) {
-    if (address >= codes[code].begin && address < codes[code].end) return codes[code].plugin;
-  }
-  return nullptr;
 }
 
 // After a call through a bad function pointer, the unwinder would fault at that address too. This
@@ -82,6 +75,18 @@ void on_fatal(int signal_number, siginfo_t* info, void* context) {
   ::raise(signal_number);
 }
 
+pid_t daemon_pid = 0;  // a plugin's child process may call exit()
+
+// With the status 0, systemd would not restart the node.
+void on_exit_call() {
+  const char* plugin = ::getpid() == daemon_pid ? plugin_on_stack() : nullptr;
+  if (!plugin) return;
+  iovec parts[] = {part("greyd: the plugin "), part(plugin),
+                   part(" has ended the process: it called exit()\n")};
+  (void)!::writev(STDERR_FILENO, parts, std::size(parts));
+  std::_Exit(1);
+}
+
 }  // namespace
 
 void note_plugin_code(const std::string& plugin, const void* address) {
@@ -107,6 +112,14 @@ void note_plugin_code(const std::string& plugin, const void* address) {
   ++code_count;
 }
 
+const char* plugin_at(const void* place) {
+  const auto address = reinterpret_cast<uintptr_t>(place);
+  for (size_t code = 0; code < code_count; ++code) {
+    if (address >= codes[code].begin && address < codes[code].end) return codes[code].plugin;
+  }
+  return nullptr;
+}
+
 const char* plugin_on_stack() {
   void* frames[kMostFrames];
   const int count = ::backtrace(frames, kMostFrames);
@@ -122,6 +135,8 @@ void tell_fatal_signals() {
 #endif
   void* frame;
   (void)::backtrace(&frame, 1);  // the first call allocates
+  daemon_pid = ::getpid();
+  (void)std::atexit(on_exit_call);
   struct sigaction action {};
   action.sa_sigaction = on_fatal;
   action.sa_flags = static_cast<int>(SA_RESETHAND | SA_NODEFER | SA_SIGINFO | SA_ONSTACK);

@@ -128,6 +128,11 @@ class Others(ContainmentTest):
                 self.assertEqual(node.wait_exit(), -signal.SIGSEGV)
                 self.assertRegex(node.log(), r"(?s)greyd: backtrace.*misbehaving\.so\(\+0x.*"
                                              r"the plugin misbehaving has ended the process: Segmentation fault")
+        node.allowed_exits.add(1)
+        cluster.start().wait_healthy()
+        cluster.commit_fault(node, "exit", 1)
+        self.assertEqual(node.wait_exit(), 1)
+        self.assertIn("the plugin misbehaving has ended the process: it called exit()", node.log())
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <cstdlib>
 #include <fstream>
 #include <stdexcept>
 #include <string>
@@ -45,6 +46,7 @@ class Misbehaving final : public grey::ExtensionPlugin {
     const volatile char zero = 0;
     while (fault == "deadlock") ::pause();
     if (fault == "call-null") nowhere();  // NOLINT(clang-analyzer-core.CallAndMessage): the fault
+    if (fault == "exit") std::exit(0);
     if (fault == "overflow") recurse(&zero);
     if (fault == "sync") sync_until_recovered();
     for (int i = 0; fault == "block-workers" && i < 100; ++i) {
