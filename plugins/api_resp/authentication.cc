@@ -35,7 +35,8 @@ Login Authentication::login_with(const std::optional<Token>& token) const {
           query_interface<KvBatching>(caller.get()).get(),
           query_interface<KvAdmission>(caller.get()).get(),
           memory_,
-          token ? std::hash<std::string_view>{}(token->secret) : 0};
+          token ? std::hash<std::string_view>{}(token->secret) : 0,
+          token ? query_interface<KvSignIn>(caller.get()).get() : nullptr};
 }
 
 std::optional<std::string> Authentication::authenticate(std::optional<std::string_view> user,
@@ -67,7 +68,7 @@ std::optional<std::string> Authentication::authenticate(std::optional<std::strin
 }
 
 void Authentication::when_verified(std::function<void()> done) const {
-  after_sign_in(candidate_->caller.get(), std::move(done));
+  after_sign_in((candidate_ ? *candidate_ : login_).caller.get(), std::move(done));
 }
 
 std::string Authentication::check_command(const Command& command) const {

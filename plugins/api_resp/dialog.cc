@@ -95,6 +95,10 @@ Call Dialog::next(Arguments words) {
 Call Dialog::interpret(const Command* command, const Arguments& words) {
   if (!command) return refuse(unknown_command_error(words));
   const std::string_view name = command->name;
+  if (connection_.authentication.login().is_signing_in() && !works_unauthenticated(name) &&
+      !preparation_ && !has_awaited_token_) {
+    return await_token(words);
+  }
   std::string error =
       works_unauthenticated(name) ? "" : connection_.authentication.check_command(*command);
   if (error.empty() && !command->takes(words.size())) {
@@ -123,6 +127,15 @@ Call Dialog::interpret(const Command* command, const Arguments& words) {
   }
   const uint64_t now_ms = connection_.context->host->clock()->wall_ms();
   return run_or_queue(plan_in_database(*command, words, connection_.database, now_ms), words);
+}
+
+// After an idle period, the token is verified again before a command uses its permissions.
+Call Dialog::await_token(const Arguments& words) {
+  Call call = prepare(words, [this](std::function<void()> done) {
+    connection_.authentication.when_verified(std::move(done));
+  });
+  preparation_->is_for_token = true;
+  return call;
 }
 
 Call Dialog::run_or_queue(Plan plan, const Arguments& words) {
@@ -164,6 +177,12 @@ std::optional<Call> Dialog::resume(const Call& ended) {
   // The client cannot know which database it is in.
   if (selected && reply.starts_with("-UNCERTAIN")) return end("ERR reconnect and SELECT again");
   if (!preparation_) return std::nullopt;
+  if (preparation_->is_for_token) {
+    has_awaited_token_ = true;
+    Call call = next(std::exchange(preparation_, std::nullopt)->words);
+    has_awaited_token_ = false;
+    return call;
+  }
   preparation_->has_ended = true;
   Call call = next(preparation_->words);
   preparation_.reset();

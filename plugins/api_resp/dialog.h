@@ -59,9 +59,11 @@ class Dialog {
     Arguments words;
     bool has_ended = false;
     std::optional<StoreError> error = {};
+    bool is_for_token = false;  // another preparation may follow it
   };
 
   Call interpret(const Command* command, const Arguments& words);
+  Call await_token(const Arguments& words);
   Call run_or_queue(Plan plan, const Arguments& words);
   Call refuse(std::string_view error);
   Call prepare(const Arguments& words, std::function<void(std::function<void()> done)> step);
@@ -74,6 +76,7 @@ class Dialog {
   Connection connection_;
   Multi multi_{&connection_};
   std::optional<Preparation> preparation_;
+  bool has_awaited_token_ = false;  // for the command that is being interpreted
   // A SELECT inside MULTI applies to the commands queued after it, and lasts only if EXEC succeeds.
   uint32_t database_before_multi_ = 0;
   std::optional<uint32_t> database_after_exec_;

@@ -9,6 +9,7 @@
 #include "grey/common/client_identity.h"
 #include "grey/kv_admission.h"
 #include "grey/kv_batching.h"
+#include "grey/kv_sign_in.h"
 #include "grey/kv_transactions.h"
 #include "grey/memory_account.h"
 
@@ -23,13 +24,16 @@ struct Login {
   KvAdmission* admission = nullptr;  // optional
   MemoryAccount* memory = nullptr;   // of its connection, if it has one
   size_t token_digest = 0;
+  KvSignIn* sign_in = nullptr;  // optional
 
+  bool is_signing_in() const { return sign_in && sign_in->is_pending() != 0; }
   std::string identity() const { return caller ? caller->identity() : ""; }
   // Logins with the same result have the same permissions. Two tokens of an authenticator's user
-  // can name different groups.
+  // can name different groups, and an unknown token may yet be accepted.
   std::string permissions_id() const {
     const std::string name = identity();
-    return name.starts_with("user:") ? name + '\n' + std::to_string(token_digest) : name;
+    const bool depends_on_token = name.starts_with("user:") || name == kUnknownIdentity;
+    return depends_on_token ? name + '\n' + std::to_string(token_digest) : name;
   }
 
   // As in KvBatching.

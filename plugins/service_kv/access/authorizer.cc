@@ -108,6 +108,14 @@ ExternalToken* Authorizer::find_pending_token() {
   return is_pending ? external_.get() : nullptr;
 }
 
+bool Authorizer::has_current_verdict() {
+  const ExternalToken* token = pending_token();
+  if (!token || !token->lacks_result()) return true;
+  denial_.code = KvCode::busy;
+  denial_.message = "the token has not been verified yet; retry";
+  return false;
+}
+
 bool Authorizer::deny(KvPermission permission, const char* operation, std::string_view object,
                       std::string missing) {
   if (missing.empty()) missing = describe_permission(permission, object);

@@ -81,6 +81,8 @@ class Authorizer {
   bool rules_suffice(bool survives_cutoff, KvCode otherwise);
   // Always false.
   bool refuse_for_rules(KvCode code);
+  // False, with a denial, while the verdict about an external token is missing or too old to use.
+  bool has_current_verdict();
 
   void record_action(const char* operation, std::string_view object, std::string_view outcome);
 

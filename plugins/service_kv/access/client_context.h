@@ -61,6 +61,7 @@ struct ClientContext {
     CallWindow keep_alives = CallWindow(128);  // a slow shard must not make it shrink
   } keyspace_windows = {};
   ExternalToken* awaited_token = nullptr;
+  bool awaiting_request_survives_cutoff = false;
 
   Router* router() const { return service->shared->routers[loop->index()].get(); }
 
@@ -73,13 +74,14 @@ struct ClientContext {
     return (!wait->empty() || rules_are_in_doubt(stale)) && router()->serving();
   }
   // If this or the next method returns true, hold() must follow at once.
-  bool must_wait(bool stale) { return awaits_token() || must_wait_for_rules(stale); }
+  bool must_wait(bool stale) { return awaits_token(stale) || must_wait_for_rules(stale); }
   // For the requests that need no order.
   bool rights_are_in_doubt(bool survives_cutoff) {
-    return awaits_token() || rules_are_in_doubt(survives_cutoff);
+    return awaits_token(survives_cutoff) || rules_are_in_doubt(survives_cutoff);
   }
   // The result is kept for hold(), because another thread can finish the verification in between.
-  bool awaits_token() {
+  bool awaits_token(bool survives_cutoff) {
+    awaiting_request_survives_cutoff = survives_cutoff;
     awaited_token = authorizer.pending_token();
     return awaited_token != nullptr;
   }
@@ -91,8 +93,9 @@ struct ClientContext {
     auto kept = [alive = Ref<Object>::share(owner), resume = std::move(resume)] { resume(); };
     ExternalToken* token = std::exchange(awaited_token, nullptr);
     if (!token) return wait->hold(deadline_ns, std::move(kept));
-    token->hold(deadline_ns, [this, deadline_ns, kept = std::move(kept)] {
-      must_wait_for_rules(false) ? wait->hold(deadline_ns, kept) : kept();
+    const bool stale = awaiting_request_survives_cutoff;
+    token->hold(deadline_ns, [this, deadline_ns, stale, kept = std::move(kept)] {
+      must_wait_for_rules(stale) ? wait->hold(deadline_ns, kept) : kept();
     });
   }
   // Never inside the call, and after the rules if they are in doubt.

@@ -143,6 +143,10 @@ class BoundCaller final : public Implements<KvCaller>, private ClientSource {
         !authorizer.rules_suffice(false, KvCode::starting)) {
       return false;
     }
+    if (is_final && enforced && check.permission != KvPermission::none &&
+        !authorizer.has_current_verdict()) {
+      return false;
+    }
     const std::string_view key = text_of(check.key);
     if (authorizer.mode() == KvAccessMode::off || authorizer.principal().may(check.permission, key))
       return true;

@@ -21,6 +21,7 @@ bool ExternalToken::advance(uint64_t now_ms) {
   const VerdictPtr before = verdict_;
   if (verification_ && verification_->is_done) {
     verdict_ = verification_->verdict;
+    lacks_result_ = false;
     if (!wait_->holds_for(*verification_)) verification_ = nullptr;
   } else if (verification_ && verdict_->is_accepted() &&
              now_ms >= verdict_->verified_ms + kUnverifiedTokenGraceMs &&
@@ -30,6 +31,7 @@ bool ExternalToken::advance(uint64_t now_ms) {
   if (!verification_ && now_ms >= verdict_->recheck_ms) {
     TokenVerifier::Lookup found = verifier_->look_up(token_, verdict_, wait_);
     verification_ = std::move(found.verification);
+    lacks_result_ = verification_ != nullptr;
     if (found.verdict) verdict_ = std::move(found.verdict);
   }
   return verdict_ != before;

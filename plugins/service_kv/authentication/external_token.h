@@ -25,6 +25,8 @@ class ExternalToken {
   bool is_verifying() const { return verification_ != nullptr; }
   // Whether requests must wait. An accepted token is normally verified again in the background.
   bool is_pending(uint64_t now_ms) const;
+  // Whether verdict() is still from before the verification that is_pending() refers to.
+  bool lacks_result() const { return lacks_result_; }
   // Only while it is pending; see SignInWait::hold().
   void hold(uint64_t deadline_ns, std::function<void()> resume);
 
@@ -34,6 +36,7 @@ class ExternalToken {
   PresentedToken token_;
   VerdictPtr verdict_;
   std::shared_ptr<const TokenVerification> verification_;  // until nothing is held for it any more
+  bool lacks_result_ = false;
 };
 
 }  // namespace grey::kv

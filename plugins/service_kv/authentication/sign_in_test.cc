@@ -2,6 +2,7 @@
 #include <deque>
 
 #include "access/secrets.h"
+#include "grey/common/client_identity.h"
 #include "grey/glue/sign_in.h"
 #include "grey/plugin_list.h"
 #include "layout/access_file.h"
@@ -149,7 +150,7 @@ TEST_F(SignInTest, ExpiryEndsAWatch) {
   ASSERT_EQ(watcher.await_start(&world), KvCode::ok);
   world.run_for(4000);
   EXPECT_FALSE(watcher.end);
-  world.run_for(3000);
+  world.run_for(6000);  // an idle watch is checked every four seconds
   EXPECT_EQ(watcher.end, kUnauthenticated);
   watcher.watch = {};
 }
@@ -170,6 +171,33 @@ TEST_F(SignInTest, AnOpenConnectionSurvivesAnOutageButNotARevocation) {
   const Answer& retried = send(caller);
   respond(AuthOutcome::accepted);
   EXPECT_EQ(retried.code, KvCode::ok) << "a rejection is not permanent either";
+}
+
+TEST_F(SignInTest, AFinalCheckDoesNotTrustTheOldVerdictOfAnIdleConnection) {
+  start();
+  KvCaller* caller = accepted_caller();
+  const auto check = [caller] {
+    const auto denial = check_permission(caller, KvPermission::write_key, "put", true, "shop/a");
+    return denial ? denial->code : KvCode::ok;
+  };
+  EXPECT_EQ(check(), KvCode::ok);
+  world.run_for(3 * kAcceptedTokenCacheMs);
+  EXPECT_EQ(check(), KvCode::busy);
+  world.run_for(10);
+  respond(AuthOutcome::rejected);
+  EXPECT_EQ(check(), kUnauthenticated);
+}
+
+TEST_F(SignInTest, AFloodDoesNotPostponeARevocation) {
+  start();
+  KvCaller* caller = accepted_caller();
+  world.run_for(kAcceptedTokenCacheMs);
+  for (size_t i = 0; i < TokenVerifier::kMaxRunningPerHost; ++i) {
+    EXPECT_TRUE(is_signing_in(sign_in("bad-" + std::to_string(i))));
+  }
+  send(caller);
+  respond(AuthOutcome::rejected);
+  EXPECT_EQ(send(caller).code, kUnauthenticated);
 }
 
 TEST_F(SignInTest, OneMachinesFloodLeavesCapacityForOthers) {

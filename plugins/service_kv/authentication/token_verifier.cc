@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "grey/glue/plugin.h"
+#include "grey/notices.h"
 #include "grey/plugin_list.h"
 
 namespace grey::kv {
@@ -35,6 +36,11 @@ TokenVerifier::TokenVerifier(Host* host, Scope* scope) : host_(host), scope_(sco
     authenticators_.push_back({name, static_cast<Authenticator*>(found)});
   }
   if (authenticators_.empty()) return;
+  scope->every(kProblemShownNs / 10, [this] {
+    for (NamedAuthenticator& each : authenticators_) {
+      if (scope_->now_ns() >= each.problem_until_ns) set_problem(&each, "");
+    }
+  });
   constexpr std::array kLabels = {R"(result="unrecognized")", R"(result="accepted")",
                                   R"(result="rejected")", R"(result="unavailable")"};
   for (size_t outcome = 0; outcome < results_.size(); ++outcome) {
@@ -58,9 +64,7 @@ TokenVerifier::Lookup TokenVerifier::look_up(const PresentedToken& token,
   if (running == running_.end()) {
     const VerdictPtr& latest = cached ? cached : previous;
     if (is_stopped_) return {unavailable_verdict("this node is shutting down", latest, now_ms)};
-    const auto of_host = running_by_host_.find(token.client_host);
-    if (running_.size() >= kMaxRunning ||
-        (of_host != running_by_host_.end() && of_host->second >= kMaxRunningPerHost)) {
+    if (!has_capacity(token, latest)) {
       results_[static_cast<size_t>(AuthOutcome::unavailable)]->add(1);
       return {unavailable_verdict("too many tokens are being verified; retry", latest, now_ms)};
     }
@@ -76,6 +80,13 @@ TokenVerifier::Lookup TokenVerifier::look_up(const PresentedToken& token,
   return {.verification = running->second.verification};
 }
 
+bool TokenVerifier::has_capacity(const PresentedToken& token, const VerdictPtr& latest) const {
+  if (latest && latest->is_accepted()) return running_.size() < kMaxRunning;
+  const auto of_host = running_by_host_.find(token.client_host);
+  return running_.size() < kMaxRunningForNewToken &&
+         (of_host == running_by_host_.end() || of_host->second < kMaxRunningPerHost);
+}
+
 void TokenVerifier::start(Running* running) {
   if (is_stopped_) return finish(running, {.message = "this node is shutting down"});
   scope_->spawn(ask_authenticators(running));
@@ -86,10 +97,11 @@ void TokenVerifier::start(Running* running) {
 Async<> TokenVerifier::ask_authenticators(Running* running) {
   Verdict result{.outcome = AuthOutcome::unrecognized,
                  .recheck_ms = host_->clock()->wall_ms() + kRefusedTokenCacheMs};
-  for (const NamedAuthenticator& authenticator : authenticators_) {
+  for (NamedAuthenticator& authenticator : authenticators_) {
     AuthenticatorCall call(host_->clock(), authenticator.name, running->token.text);
     authenticator.plugin->authenticate(view_of(running->token.text), &call);
     Verdict verdict = co_await call;
+    note_availability(&authenticator, verdict);
     const AuthOutcome outcome = verdict.outcome;
     const bool explains_more =
         result.outcome == AuthOutcome::unrecognized && result.message.empty();
@@ -97,6 +109,22 @@ Async<> TokenVerifier::ask_authenticators(Running* running) {
     if (outcome == AuthOutcome::accepted || outcome == AuthOutcome::rejected) break;
   }
   finish(running, std::move(result));
+}
+
+void TokenVerifier::note_availability(NamedAuthenticator* authenticator, const Verdict& verdict) {
+  if (verdict.is_accepted()) set_problem(authenticator, "");
+  if (verdict.outcome != AuthOutcome::unavailable || is_stopped_) return;
+  const std::string& reason = verdict.message.empty() ? authenticator->name : verdict.message;
+  set_problem(authenticator, "an authenticator cannot verify tokens: " + reason);
+}
+
+void TokenVerifier::set_problem(NamedAuthenticator* authenticator, const std::string& problem) {
+  const uint64_t until_ns = problem.empty() ? 0 : scope_->now_ns() + kProblemShownNs;
+  const bool was_shown = std::exchange(authenticator->problem_until_ns, until_ns) != 0;
+  const auto notices = query_interface<Notices>(host_);
+  if (!notices || was_shown == (until_ns != 0)) return;
+  const std::string topic = "plugins.problem." + authenticator->name + ".unavailable";
+  notices->set(topic.c_str(), NoticeKind::problem, problem.c_str());
 }
 
 void TokenVerifier::finish(Running* running, Verdict result) {

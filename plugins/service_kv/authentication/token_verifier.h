@@ -25,9 +25,13 @@ struct PresentedToken {
 class TokenVerifier {
  public:
   static constexpr size_t kMaxRunning = 1024;
+  // The rest is reserved for accepted tokens, so that a flood cannot postpone their revocation.
+  static constexpr size_t kMaxRunningForNewToken = 768;
   // Lower, so that one machine's bad tokens leave capacity for the other machines.
   static constexpr size_t kMaxRunningPerHost = 256;
   static constexpr uint64_t kWaitNs = 4'000'000'000;
+  // The status shows an unavailable authenticator for this long, or until it accepts a token.
+  static constexpr uint64_t kProblemShownNs = 60'000'000'000;
 
   // Exactly one of the two is set.
   struct Lookup {
@@ -49,6 +53,7 @@ class TokenVerifier {
   struct NamedAuthenticator {
     std::string name;
     Authenticator* plugin;
+    uint64_t problem_until_ns = 0;  // 0: the status shows none
   };
   struct Running {
     PresentedToken token;
@@ -57,8 +62,11 @@ class TokenVerifier {
     std::vector<SignInWait*> waits = {};  // guarded by the mutex
   };
 
+  bool has_capacity(const PresentedToken& token, const VerdictPtr& latest) const;
   void start(Running* running);
   Async<> ask_authenticators(Running* running);
+  void note_availability(NamedAuthenticator* authenticator, const Verdict& verdict);
+  void set_problem(NamedAuthenticator* authenticator, const std::string& problem);
   void finish(Running* running, Verdict result);
 
   Host* const host_;

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "grey/glue/sized.h"
+#include "grey/plugin_list.h"
 #include "shard/shard_clock.h"
 #include "testing/transient_sums.h"
 
@@ -406,8 +407,7 @@ MetricsHub* TestHost::metrics_hub() noexcept {
   return &parts_->hub;
 }
 Object* TestHost::query(const char* interface_id) noexcept {
-  Object* found = node_->plugin_list ? node_->plugin_list->query(interface_id) : nullptr;
-  return found ? found : Service::query(interface_id);
+  return std::string_view(interface_id) == PluginList::kInterfaceId ? node_->plugin_list : nullptr;
 }
 Object* TestHost::interface_of(const char* interface_id) noexcept {
   const auto found = interfaces.find(interface_id);

@@ -1,7 +1,8 @@
 // Lets a client API wait until an authenticator has verified its client's token. Since SDK 1.3.
 //
 // Requests to the service wait for that automatically. KvCaller::check() and identity() cannot:
-// meanwhile a final check returns `busy`, any other check passes, and the identity is "unknown".
+// meanwhile a final check returns `busy`, any other check passes, and the identity is "unknown" or
+// that of the previous verification.
 #ifndef GREY_KV_SIGN_IN_H_
 #define GREY_KV_SIGN_IN_H_
 
