@@ -16,10 +16,10 @@ Status JwtAuthenticator::start(ErrorText* error) noexcept {
   rules_ = {option("issuer"), option("audience"), option("subject_claim"), option("groups_claim")};
   source_ = {rules_.issuer, option("jwks_file"), option("jwks_url"), option("ca_file"),
              option("token_file")};
-  const bool is_complete =
-      !rules_.issuer.empty() && !rules_.audience.empty() && !rules_.subject_claim.empty();
-  const std::string problem =
-      is_complete ? source_.problem() : "issuer, audience and subject_claim must be set";
+  const std::string problem = rules_.issuer.empty()          ? "issuer must be set"
+                              : rules_.audience.empty()      ? "audience must be set"
+                              : rules_.subject_claim.empty() ? "subject_claim must not be empty"
+                                                             : source_.problem();
   if (!problem.empty()) {
     set_error(error, "plugins.options.jwt: " + problem);
     return make_status(StatusCode::invalid_argument);
@@ -75,19 +75,20 @@ void JwtAuthenticator::check(const std::shared_ptr<const std::string>& token, bo
 // Without current keys, the token may well be valid.
 void JwtAuthenticator::respond_without_key(const Authentication& refusal,
                                            const Respond& respond) const {
-  respond(has_failed_ ? Authentication::unavailable(
-                            "no known key has signed the token, and the issuer's keys cannot be "
-                            "loaded; the node's log has the reason")
-                      : refusal);
+  respond(has_failed_ || is_slow_
+              ? Authentication::unavailable(
+                    "no known key has signed the token, and the issuer's keys cannot be "
+                    "loaded; the node's log has the reason")
+              : refusal);
 }
 
 bool JwtAuthenticator::reload_for_token() {
-  if (is_loading_) return true;
+  if (is_loading_) return !is_slow_;
   const uint64_t now_ns = host()->loop(0)->now_ns();
   if (now_ns < next_token_fetch_ns_) return false;
   if (source_.is_remote()) next_token_fetch_ns_ = now_ns + kFetchPauseNs;
   reload();
-  return is_loading_;
+  return is_loading_ && !is_slow_;
 }
 
 void JwtAuthenticator::reload() {
@@ -97,7 +98,12 @@ void JwtAuthenticator::reload() {
                                  [this, loaded](const std::optional<std::string>& exception) {
                                    finish_reload(exception ? Load{nullptr, *exception} : *loaded);
                                  });
-  if (!is_loading_) timer_->arm(host()->loop(0)->now_ns() + kFilePollNs);
+  timer_->arm(host()->loop(0)->now_ns() + (is_loading_ ? kSlowLoadNs : kFilePollNs));
+}
+
+void JwtAuthenticator::stop_waiting() {
+  is_slow_ = true;
+  for (const auto& resume : std::exchange(waiting_, {})) resume();
 }
 
 JwtAuthenticator::Load JwtAuthenticator::load(const Keys& previous) const {
@@ -107,6 +113,7 @@ JwtAuthenticator::Load JwtAuthenticator::load(const Keys& previous) const {
   std::string error;
   std::optional<KeySet> keys = KeySet::parse(document.text, &error);
   if (!keys) return {nullptr, error};
+  keys->note_removed_keys(previous->keys);
   return {std::make_shared<LoadedKeys>(LoadedKeys{std::move(document.text), std::move(*keys)}), ""};
 }
 
@@ -114,16 +121,18 @@ JwtAuthenticator::Load JwtAuthenticator::load(const Keys& previous) const {
 void JwtAuthenticator::finish_reload(const Load& loaded) {
   is_loading_ = false;
   has_failed_ = !loaded.keys;
+  is_slow_ = is_slow_ && has_failed_;
   (has_failed_ ? failed_fetches_ : fetches_)->add(1);
   if (loaded.keys && std::exchange(keys_, loaded.keys) != loaded.keys) {
     key_count_->set(static_cast<double>(keys_->keys.size()));
-    log_line(host(), LogLevel::info, "usable keys in ", source_.name(), ": ", keys_->keys.size());
+    log_line(host(), LogLevel::info, "usable keys in ", source_.name(), ": ", keys_->keys.size(),
+             "; invalid or not for RS256 or ES256: ", keys_->keys.skipped());
   }
   if (!is_stopping()) {
     if (has_failed_) {
-      report("jwt cannot load the keys from " + source_.name() + ": " + loaded.error);
+      report("cannot load the keys from " + source_.name() + ": " + loaded.error);
     } else if (keys_->keys.size() == 0) {
-      report("jwt finds no key for RS256 (at least 2048 bits) or ES256 in " + source_.name());
+      report("there is no key for RS256 (at least 2048 bits) or ES256 in " + source_.name());
     } else {
       report("");
     }
@@ -140,7 +149,8 @@ void JwtAuthenticator::report(const std::string& problem) {
   if (previous.empty()) log_line(host(), LogLevel::warning, problem);
   if (problem.empty()) log_line(host(), LogLevel::info, "the keys can be loaded again");
   if (const auto notices = query_interface<Notices>(host())) {
-    notices->set("plugins.problem.jwt", NoticeKind::problem, problem.c_str());
+    const std::string text = problem.empty() ? "" : "authenticator jwt: " + problem;
+    notices->set("plugins.problem.jwt", NoticeKind::problem, text.c_str());
   }
 }
 

@@ -19,6 +19,8 @@ class JwtAuthenticator final : public AsyncAuthenticatorPlugin {
   // Between the fetches that tokens cause, and after a failed one.
   static constexpr uint64_t kFetchPauseNs = 10'000'000'000;
   static constexpr uint64_t kFilePollNs = 2'000'000'000;
+  // Waiting tokens occupy the node's capacity for verifications, so none waits for a slower load.
+  static constexpr uint64_t kSlowLoadNs = 2'000'000'000;
 
   using AsyncAuthenticatorPlugin::AsyncAuthenticatorPlugin;
 
@@ -39,11 +41,12 @@ class JwtAuthenticator final : public AsyncAuthenticatorPlugin {
   void authenticate(std::string token, Respond respond) override;
   void check(const std::shared_ptr<const std::string>& token, bool may_reload, Respond respond);
   void respond_without_key(const Authentication& refusal, const Respond& respond) const;
-  // False: it is too early for another one.
+  // Returns whether the token should wait for a load.
   bool reload_for_token();
   void reload();
   Load load(const Keys& previous) const;  // any thread
   void finish_reload(const Load& loaded);
+  void stop_waiting();
   void report(const std::string& problem);
 
   TokenRules rules_;
@@ -53,9 +56,10 @@ class JwtAuthenticator final : public AsyncAuthenticatorPlugin {
   bool has_failed_ = false;  // the last load
   std::string problem_;
   bool is_loading_ = false;
+  bool is_slow_ = false;  // until a load succeeds
   uint64_t next_token_fetch_ns_ = 0;
   std::vector<std::function<void()>> waiting_;  // for the load in progress
-  FunctionTask reload_task_{[this] { reload(); }};
+  FunctionTask reload_task_{[this] { is_loading_ ? stop_waiting() : reload(); }};
   Ref<Timer> timer_;
   Ref<Instrument> key_count_;
   Ref<Instrument> fetches_;

@@ -72,6 +72,14 @@ TEST_F(JwtAuthenticatorTest, ABrokenFileKeepsTheLastKeysButAnEmptySetRevokesThem
   write_keys(key_set_text({}));
   EXPECT_EQ(outcome_for(second), AuthOutcome::rejected);
   EXPECT_EQ(outcome_for(first), AuthOutcome::rejected);
+  write_keys("{");
+  EXPECT_EQ(outcome_for(second), AuthOutcome::unavailable);
+  EXPECT_EQ(outcome_for(first), AuthOutcome::rejected) << "an outage must not undo the removal";
+}
+
+TEST(KeySourceTest, MessagesOmitTheQuery) {
+  EXPECT_EQ(KeySource({"", "", "https://a.example/keys?key=secret", "", ""}).name(),
+            "https://a.example/keys");
 }
 
 TEST_F(JwtAuthenticatorTest, RefusesIncompleteOrInsecureOptions) {

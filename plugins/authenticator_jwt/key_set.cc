@@ -7,6 +7,7 @@
 #include <openssl/evp.h>
 #include <openssl/param_build.h>
 
+#include <algorithm>
 #include <boost/json/value.hpp>
 #include <utility>
 
@@ -129,7 +130,10 @@ std::optional<KeySet> KeySet::parse(std::string_view text, std::string* error) {
   const std::optional<boost::json::object> document = parse_object(text);
   const boost::json::value* keys = document ? document->if_contains("keys") : nullptr;
   if (!keys || !keys->is_array() || keys->get_array().size() > kMaxKeys) {
-    *error = "it is not a JSON object with an array \"keys\" of at most 256 keys";
+    *error = !document ? "it is not a JSON object"
+             : keys && keys->is_array()
+                 ? "it has more than 256 keys"
+                 : "it is not a JSON Web Key Set: the array \"keys\" is missing";
     return std::nullopt;
   }
   KeySet set;
@@ -144,7 +148,20 @@ std::optional<KeySet> KeySet::parse(std::string_view text, std::string* error) {
         {*algorithm, std::optional<std::string>(string_member(*key, "kid")), std::move(parsed)});
   }
   ERR_clear_error();
+  set.usable_count_ = set.keys_.size();
+  set.skipped_count_ = keys->get_array().size() - set.usable_count_;
   return set;
+}
+
+void KeySet::note_removed_keys(const KeySet& previous) {
+  for (const Key& old : previous.keys_) {
+    const auto is_same = [&old](const Key& key) {
+      return key.id == old.id && EVP_PKEY_eq(key.key.get(), old.key.get()) == 1;
+    };
+    if (keys_.size() == usable_count_ + kMaxKeys) break;
+    if (std::ranges::none_of(keys_, is_same)) keys_.push_back(old);
+  }
+  ERR_clear_error();
 }
 
 KeySet::Signature KeySet::verify(Algorithm algorithm, std::optional<std::string_view> key_id,
@@ -152,9 +169,12 @@ KeySet::Signature KeySet::verify(Algorithm algorithm, std::optional<std::string_
   const std::string encoded =
       algorithm == Algorithm::es256 ? ecdsa_signature_as_der(signature) : std::string(signature);
   size_t tried = 0;
-  for (const Key& key : keys_) {
+  for (size_t index = 0; index < keys_.size(); ++index) {
+    const Key& key = keys_[index];
     if (key.algorithm != algorithm || (key_id && key.id && *key.id != *key_id)) continue;
-    if (is_signed_by(key.key.get(), signed_text, encoded)) return Signature::valid;
+    if (is_signed_by(key.key.get(), signed_text, encoded)) {
+      return index < usable_count_ ? Signature::valid : Signature::removed_key;
+    }
     if (++tried == kMaxTriedKeys) break;
   }
   return tried == 0 ? Signature::no_key : Signature::invalid;

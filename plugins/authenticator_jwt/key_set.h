@@ -24,13 +24,17 @@ class KeySet {
   // A token costs at most this many signature checks, also if it names no key.
   static constexpr size_t kMaxTriedKeys = 8;
 
-  enum class Signature { valid, invalid, no_key };
+  enum class Signature { valid, invalid, no_key, removed_key };
 
   // Skips the keys of other types and uses, and RSA keys below 2,048 bits. Nothing, with `error`
   // set, if the text is no key set.
   static std::optional<KeySet> parse(std::string_view text, std::string* error);
 
-  size_t size() const { return keys_.size(); }
+  // Remembers the keys that `previous` has had and this set lacks, up to kMaxKeys of the latest.
+  void note_removed_keys(const KeySet& previous);
+
+  size_t size() const { return usable_count_; }
+  size_t skipped() const { return skipped_count_; }
   // Each key serves exactly one algorithm. Without `key_id`, all keys of the algorithm are tried.
   Signature verify(Algorithm algorithm, std::optional<std::string_view> key_id,
                    std::string_view signed_text, std::string_view signature) const;
@@ -42,7 +46,9 @@ class KeySet {
     std::shared_ptr<EVP_PKEY> key;
   };
 
-  std::vector<Key> keys_;
+  std::vector<Key> keys_;  // the usable ones, then the removed ones
+  size_t usable_count_ = 0;
+  size_t skipped_count_ = 0;
 };
 
 }  // namespace grey::jwt

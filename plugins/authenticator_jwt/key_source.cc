@@ -63,19 +63,28 @@ Document discover_key_url(const WebRequest& request, const std::string& issuer,
   return {.text = url};
 }
 
+std::string first_url(const KeySource& source) {
+  if (!source.jwks_url.empty()) return source.jwks_url;
+  const std::string& issuer = source.issuer;
+  return issuer.substr(0, issuer.find_last_not_of('/') + 1) + "/.well-known/openid-configuration";
+}
+
+std::string without_query(const std::string& url) {
+  return url.substr(0, url.find('?'));
+}
+
 }  // namespace
 
 std::string KeySource::name() const {
-  if (!jwks_file.empty()) return jwks_file;
-  if (!jwks_url.empty()) return jwks_url;
-  return issuer.substr(0, issuer.find_last_not_of('/') + 1) + "/.well-known/openid-configuration";
+  return is_remote() ? without_query(first_url(*this)) : jwks_file;
 }
 
 std::string KeySource::problem() const {
   if (!jwks_file.empty()) return jwks_url.empty() ? "" : "set either jwks_file or jwks_url";
-  if (!is_secure_url(name())) {
+  if (!is_secure_url(first_url(*this))) {
     return jwks_url.empty()
-               ? "issuer must be an https URL, unless jwks_file or jwks_url is set"
+               ? "issuer must be an https URL without a user name, unless jwks_file or jwks_url is "
+                 "set"
                : "jwks_url must be an https URL without a user name, or an http URL on loopback";
   }
   const std::string error = load_web_client();
@@ -86,13 +95,13 @@ Document KeySource::read(const std::atomic<bool>& is_cancelled) const {
   if (!is_remote()) return read_small_file(jwks_file);
   Document token = read_bearer_token(token_file);
   if (!token.error.empty()) return token;
-  WebRequest request{name(), ca_file, token.text};
+  WebRequest request{first_url(*this), ca_file, token.text};
   if (!jwks_url.empty()) return fetch(request, is_cancelled);
   Document url = discover_key_url(request, issuer, is_cancelled);
   if (!url.error.empty()) return url;
   request.url = url.text;
   Document keys = fetch(request, is_cancelled);
-  if (!keys.error.empty()) keys.error = request.url + ": " + keys.error;
+  if (!keys.error.empty()) keys.error = without_query(request.url) + ": " + keys.error;
   return keys;
 }
 

@@ -18,7 +18,7 @@ struct KeySource {
   std::string token_file;
 
   bool is_remote() const { return jwks_file.empty(); }
-  // The file or URL, for messages.
+  // The file or URL, for messages. A query is left out, because it may contain a secret.
   std::string name() const;
   // What is wrong with the options, or "".
   std::string problem() const;

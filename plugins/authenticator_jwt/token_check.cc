@@ -75,10 +75,12 @@ Authentication check_claims(const boost::json::object& claims, const TokenRules&
                             uint64_t now_ms) {
   const boost::json::value* audience = claims.if_contains("aud");
   if (!audience || !is_or_contains(*audience, rules.audience)) {
-    return Authentication::rejected("the token is meant for another audience");
+    return Authentication::rejected("the token is meant for another audience than " +
+                                    rules.audience);
   }
   const std::optional<uint64_t> expires_ms = time_claim_ms(claims, "exp");
-  if (!expires_ms) return Authentication::rejected("the token has no expiry time (exp)");
+  if (!expires_ms)
+    return Authentication::rejected("the token has no expiry time (exp) that is a number");
   if (now_ms >= *expires_ms) return Authentication::rejected("the token has expired");
   if (claims.contains("nbf") &&
       time_claim_ms(claims, "nbf").value_or(UINT64_MAX) > now_ms + kNotBeforeToleranceMs) {
@@ -86,7 +88,8 @@ Authentication check_claims(const boost::json::object& claims, const TokenRules&
   }
   const std::string_view subject = string_member(claims, rules.subject_claim).value_or("");
   if (subject.empty()) {
-    return Authentication::rejected("the token lacks the claim " + rules.subject_claim);
+    return Authentication::rejected("the token lacks the claim " + rules.subject_claim +
+                                    ", or it is not a string");
   }
   // Some issuers let their users enter any address.
   const boost::json::value* is_verified = claims.if_contains("email_verified");
@@ -95,7 +98,8 @@ Authentication check_claims(const boost::json::object& claims, const TokenRules&
   }
   std::optional<std::vector<std::string>> groups = groups_of(claims, rules.groups_claim);
   if (!groups) {
-    return Authentication::rejected("the claim " + rules.groups_claim + " is no list of strings");
+    return Authentication::rejected("the claim " + rules.groups_claim +
+                                    " is not a list of strings");
   }
   return Authentication::accepted(std::string(subject), std::move(*groups), *expires_ms);
 }
@@ -110,7 +114,7 @@ TokenCheck check_token(std::string_view token, const TokenRules& rules, const Ke
     return {Authentication::unrecognized(token.starts_with("eyJ") ? "the token is malformed" : "")};
   }
   if (string_member(parsed->claims, "iss") != rules.issuer) {
-    return {Authentication::unrecognized("the token is from another issuer")};
+    return {Authentication::unrecognized("the token is from another issuer than " + rules.issuer)};
   }
   const boost::json::object& header = parsed->header;
   const auto algorithm = algorithm_named(string_member(header, "alg").value_or(""));
@@ -127,6 +131,9 @@ TokenCheck check_token(std::string_view token, const TokenRules& rules, const Ke
       return {check_claims(parsed->claims, rules, now_ms)};
     case KeySet::Signature::no_key:
       return {Authentication::rejected("the token is signed with an unknown key"), true};
+    case KeySet::Signature::removed_key:
+      return {
+          Authentication::rejected("the token is signed with a key that the issuer has removed")};
     case KeySet::Signature::invalid:
       break;
   }

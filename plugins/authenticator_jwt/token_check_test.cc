@@ -87,7 +87,7 @@ TEST_F(TokenCheckTest, ChecksIssuerAudienceAndSubject) {
   expect_rejected(with_claim("aud", nullptr), "another audience");
   EXPECT_EQ(with_claim("aud", json::array{"vault", "grey"}).outcome, AuthOutcome::accepted);
   expect_rejected(with_claim("sub", 7), "lacks the claim sub");
-  expect_rejected(with_claim("groups", json::array{"dev", 7}), "no list of strings");
+  expect_rejected(with_claim("groups", json::array{"dev", 7}), "not a list of strings");
   EXPECT_THAT(with_claim("groups", "dev").groups, ElementsAre("dev"));
 
   rules.subject_claim = "email";

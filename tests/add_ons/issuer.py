@@ -22,17 +22,19 @@ def run_openssl(*arguments: str | Path, data: bytes = b"") -> bytes:
 
 
 class Issuer:
-    """`keys` are the published ones. While `is_down`, it responds with 503."""
+    """`keys` are the published ones. While `is_down`, it responds with 503. It responds after `delay_s`."""
 
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         self.keys: list[dict[str, str]] = []
         self.is_down = False
+        self.delay_s = 0
         self.key_fetches = 0
         issuer = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:
+                time.sleep(issuer.delay_s)
                 body = json.dumps(issuer.document(self.path)).encode()
                 self.send_response(503 if issuer.is_down else 200)
                 self.send_header("Content-Length", str(len(body)))

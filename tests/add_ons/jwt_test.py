@@ -112,6 +112,8 @@ class Apis(JwtTest):
             self.assertEqual(watch.until(lambda line: "error" in line)[-1]["error"]["code"], "unauthenticated")
             self.assertEqual(http.get("shop/apples").status, 401)
             self.assertIn("expired", redis("GET", "shop/apples"))
+            time.sleep(2.1)  # the refusal leaves the cache, so the next command waits for a verification
+            self.assertIn("expired", redis("PING"))
             self.assertEqual(redis("AUTH", self.alice()), "OK")
             self.assertEqual(redis("GET", "shop/apples"), "3")
 
@@ -139,12 +141,26 @@ class Keys(JwtTest):
         self.assertEqual(self.get(self.alice()).error_code(), "busy")
         self.assertEqual(self.get(self.cluster.admin).status, 200)
 
+        wait_until(lambda: "cannot verify tokens: jwt" in str(self.node.served(
+            self.cluster.admin, "GET", "/v1/cluster/status").json()), PATIENCE_S, "the second problem", 0.2)
+
         self.issuer.is_down = False
-        wait_until(lambda: not self.cluster.findings(), PATIENCE_S, "the keys", 0.2)
+        wait_until(lambda: self.get(self.alice()).status == 200, PATIENCE_S, "the keys", 0.2)
+        wait_until(lambda: not self.cluster.findings(), PATIENCE_S, "the end of both problems", 0.2)
         self.issuer.is_down = True
         self.cluster.wait_for_finding("plugins.problem")
         self.assertEqual(self.get(self.alice()).status, 200)
         self.assertEqual(self.node.stop(), 0)
+
+    def test_tokens_do_not_wait_for_an_issuer_that_hangs(self):
+        self.start()
+        self.assertEqual(self.get(self.alice()).status, 200)
+        self.issuer.delay_s = 30
+        self.issuer.publish_key("second")
+        wait_until(lambda: b"keys cannot be loaded" in self.get(self.issuer.token("Alice", key="second")).body,
+                   PATIENCE_S, "a refusal")
+        self.assertNotIn("cannot load the keys", self.node.log(), "the fetch is still in progress")
+        self.assertEqual(self.get(self.alice()).status, 200)
 
     def test_a_key_file_is_reread(self):
         file = self.keys / "jwks.json"
