@@ -36,7 +36,7 @@ check_nodes() {
   done
 }
 
-# greyd takes no plugin from a folder that others may write to.
+# greyd refuses plugins in a directory that other users can write to.
 mkdir "$DATA/plugins"
 install -m 755 build/lib/grey/plugins/*.so "$DATA/plugins"
 

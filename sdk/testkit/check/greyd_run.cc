@@ -240,6 +240,8 @@ void GreydRun::expect_alive() {
         "this check needs the HTTP API, but network.api_addr is in use; give the plugin an address "
         "of its own");
   }
+  const std::string refusal = ended ? said("] cannot start: ") : "";
+  if (!refusal.empty()) job_.notes->wrong("greyd exited; it logged: " + refusal);
   if (ended) job_.notes->wrong("greyd exited; last log line: " + last_words());
 }
 

@@ -38,6 +38,7 @@ class ChangeFeedPlugin : public ExtensionPlugin, private KvWatcher {
   // the changes are safe at their destination, or else the reason; they are then offered again.
   virtual std::string deliver(const std::vector<KeyChange>& changes) = 0;
 
+  // An override of one of these must also call it.
   void on_start() override {
     request_activation();
     tick();
@@ -45,7 +46,7 @@ class ChangeFeedPlugin : public ExtensionPlugin, private KvWatcher {
   void on_active() override { term_ = std::make_shared<Term>(); }
   void on_standby() override {
     on_stop();
-    report_problem("");
+    report_problem("", "feed");
   }
   void on_stop() override {
     if (term_) term_->watch = {};
@@ -58,6 +59,7 @@ class ChangeFeedPlugin : public ExtensionPlugin, private KvWatcher {
   static constexpr uint64_t kSaveNs = 1'000'000'000;
   // The position also advances without changes, and an old one would leave the watch history.
   static constexpr uint64_t kIdleSaveNs = 30'000'000'000;
+  static constexpr uint64_t kSlowDeliveryNs = 30'000'000'000;
   static constexpr size_t kMaxQueuedBytes = 1 << 20;
 
   struct Batch {
@@ -93,10 +95,14 @@ class ChangeFeedPlugin : public ExtensionPlugin, private KvWatcher {
     if (!term_->watch && loop()->now_ns() >= term_->open_at_ns) open_watch();
     deliver_next();
     save_position();
+    if (is_delivering_ && loop()->now_ns() >= delivery_began_ns_ + kSlowDeliveryNs) {
+      term_->delivery_problem = "a delivery has been blocked for more than 30 s";
+    }
     const Term& term = *term_;
     report_problem(!term.watch_problem.empty()      ? term.watch_problem
                    : !term.delivery_problem.empty() ? term.delivery_problem
-                                                    : term.position_problem);
+                                                    : term.position_problem,
+                   "feed");
   }
 
   void load_position() {
@@ -193,6 +199,7 @@ class ChangeFeedPlugin : public ExtensionPlugin, private KvWatcher {
       term_->queued_bytes = 0;
       if (std::exchange(term_->is_paused, false) && term_->watch) term_->watch->resume();
     }
+    delivery_began_ns_ = loop()->now_ns();
     is_delivering_ =
         run_blocking([this, batch = term_->batch] { batch->failure = deliver(batch->changes); },
                      [this, term = term_] { finish_delivery(term.get()); });
@@ -200,12 +207,12 @@ class ChangeFeedPlugin : public ExtensionPlugin, private KvWatcher {
 
   void finish_delivery(Term* term) {
     is_delivering_ = false;
+    if (term_) term_->delivery_problem.clear();
     if (!term->batch->failure.empty()) {
       term->delivery_problem = "cannot deliver changes: " + term->batch->failure;
       term->deliver_at_ns = loop()->now_ns() + kRetryNs;
       return;
     }
-    term->delivery_problem.clear();
     term->delivered = std::exchange(term->batch, nullptr)->position;
     term->has_unsaved_changes = true;
     deliver_next();
@@ -213,6 +220,7 @@ class ChangeFeedPlugin : public ExtensionPlugin, private KvWatcher {
 
   std::shared_ptr<Term> term_;  // null on a standby node
   bool is_delivering_ = false;  // also for an earlier term
+  uint64_t delivery_began_ns_ = 0;
 };
 
 }  // namespace grey

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <list>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -137,11 +138,13 @@ class ExtensionPlugin : public PluginBase {
     });
   }
 
-  // Shows a problem in the cluster's status, and logs it. An empty text withdraws it.
-  void report_problem(const std::string& text) {
-    if (std::exchange(problem_, text) == text) return;
+  // Shows a problem in the cluster's status, and logs it. An empty text withdraws it. Problems with
+  // different topics, which are fixed words, are independent.
+  void report_problem(const std::string& text, const std::string& topic = "main") {
+    if (std::exchange(problems_[topic], text) == text) return;
     if (!text.empty()) log_line(host(), LogLevel::warning, text);
-    set_notice("plugins.problem.", text.empty() ? "" : "extension " + name_ + ": " + text);
+    set_notice("plugins.problem." + name_ + '.' + topic,
+               text.empty() ? "" : "extension " + name_ + ": " + text);
   }
 
   Loop* loop() const { return host()->loop(0); }
@@ -175,8 +178,8 @@ class ExtensionPlugin : public PluginBase {
     const std::string text = "the extension " + name_ +
                              " has stopped after an exception: " + exception.substr(0, kShownBytes);
     log_line(host(), LogLevel::error, text);
-    report_problem("");
-    set_notice("plugins.failed.", text);
+    for (const auto& problem : problems_) report_problem("", problem.first);
+    set_notice("plugins.failed." + name_, text);
     end();
   }
 
@@ -197,9 +200,9 @@ class ExtensionPlugin : public PluginBase {
     is_closed_ ? waiter() : close_waiters_.push_back(std::move(waiter));
   }
 
-  void set_notice(const std::string& topic_prefix, const std::string& text) {
+  void set_notice(const std::string& topic, const std::string& text) {
     const auto notices = query_interface<Notices>(host());
-    if (notices) notices->set((topic_prefix + name_).c_str(), NoticeKind::problem, text.c_str());
+    if (notices) notices->set(topic.c_str(), NoticeKind::problem, text.c_str());
   }
 
   const std::string name_;
@@ -211,7 +214,7 @@ class ExtensionPlugin : public PluginBase {
   std::list<std::function<void()>> close_waiters_;
   std::string lock_key_;
   uint64_t lock_revision_ = 0;
-  std::string problem_;
+  std::map<std::string, std::string> problems_;  // by topic
   bool has_ended_ = false;
   bool is_closed_ = false;
 };
