@@ -97,7 +97,8 @@ class Apis(JwtTest):
                 self.assertIn(reason, response.json()["error"]["message"])
                 self.assertEqual(error_code(redis("AUTH", token)), "WRONGPASS")
                 self.assert_error(UNAUTHENTICATED, "invalid auth token", self.cluster.gateway(token=token).put, "a", "")
-                operations = {event["operation"] for event in self.cluster.audit("denial") if reason in event["outcome"]}
+                denials = self.cluster.audit("denial")
+                operations = {event["operation"] for event in denials if reason in event["outcome"]}
                 self.assertEqual(len(operations), 3, operations)
                 self.get(None, token)  # a token in the wrong place
                 self.assertNotIn(token.split(".")[1], self.node.log())
@@ -112,7 +113,7 @@ class Apis(JwtTest):
             self.assertEqual(watch.until(lambda line: "error" in line)[-1]["error"]["code"], "unauthenticated")
             self.assertEqual(http.get("shop/apples").status, 401)
             self.assertIn("expired", redis("GET", "shop/apples"))
-            time.sleep(2.1)  # the refusal leaves the cache, so the next command waits for a verification
+            time.sleep(2.1)  # the refusal leaves the cache, so PING waits for a verification
             self.assertIn("expired", redis("PING"))
             self.assertEqual(redis("AUTH", self.alice()), "OK")
             self.assertEqual(redis("GET", "shop/apples"), "3")

@@ -118,7 +118,8 @@ class Benchmark:
             cluster = stack.enter_context(self.scratch(SMALL_KEYS))
             issuer = Issuer(Path(stack.enter_context(tempfile.TemporaryDirectory())))
             stack.callback(issuer.close)
-            cluster.configure(self.options.memory, issuer=issuer.url)
+            cluster.issuer = issuer.url
+            cluster.configure(self.options.memory)
             cluster.start()
             cluster.bench("load", "--connections", 48, "--pipeline", 8)
             cluster.call("/v1/access/roles", {"name": "load", "read": [""], "write": [""]})

@@ -65,10 +65,10 @@ class ScaleCluster(GreyCluster):
         self.engine, self.keys = engine, keys
         self.grey_bench = os.path.join(build_dir, "bin", "grey_bench")
         self.token = ""  # of the load generator
+        self.issuer = ""  # whose JWTs the nodes accept
 
-    def configure(self, memory: str, loops: int = 1, block_cache: str | None = None, shards: int = 32,
-                  issuer: str | None = None) -> None:
-        """Writes the files of three nodes and a spare one. With `issuer`, they accept its JWTs."""
+    def configure(self, memory: str, loops: int = 1, block_cache: str | None = None, shards: int = 32) -> None:
+        """Writes the files of three nodes and a spare one."""
         for node in (*NODES, 4):
             api, raft, gossip, metrics = self.ports(node)
             text = GREY_CONFIG.format(node=node, data=self.data(node), api=api, raft=raft, gossip=gossip,
@@ -76,8 +76,8 @@ class ScaleCluster(GreyCluster):
                                       plugins=self.plugins).replace("shards: 32", f"shards: {shards}")
             if block_cache and self.engine == "rocksdb":
                 text += f"  options: {{rocksdb: {{block_cache: {block_cache}}}}}\n"
-            elif issuer:
-                text += f"  authenticator: [jwt]\n  options: {{jwt: {{issuer: '{issuer}', audience: grey}}}}\n"
+            elif self.issuer:
+                text += f"  authenticator: [jwt]\n  options: {{jwt: {{issuer: '{self.issuer}', audience: grey}}}}\n"
             text += f"runtime: {{memory: {memory}, loops: {loops}}}\n"
             Path(self.config_file(node)).write_text(text + (GREY_TLS.format(tls=self.tls) if self.tls else ""))
 

@@ -24,7 +24,7 @@ RARE_FIELDS = {"AuditEvent.suppressed", "KeyCount.next", "Keyspace.next", "Lease
                "RecoveryPlan.splits", "RenamedKeys.next", "NodeEncryption.obstacle", "NodeEncryption.key_problem",
                "NodeEncryption.pending_master_key", "NodeEncryption.key_check_pending",
                "NodeEncryption.systemd_credentials", "RecoveryGroup.unconfirmed_entries",
-               "PrefixDeleteError.next", "PrefixDeleteResult.next"}
+               "PrefixDeleteError.next", "PrefixDeleteResult.next", "Caller.groups"}
 
 
 def session(serial):
