@@ -70,7 +70,7 @@ class CredentialsTest(AccessTest):
 
     def test_invalid_tokens_are_usage_errors_that_hide_the_content(self):
         for content in (b"", b"\xef\xbb\xbf\r\n", b"hush hush", b"hush\r\nX: y", b"hush\0", b"hush\x7f",
-                        "hush\u00e9".encode(), "hush".encode("utf-16"), b"hush" * 2000):
+                        "hush\u00e9".encode(), "hush".encode("utf-16"), b"hush" * 6000):
             message = self.run_failing(2, "cluster", "status", "--token-file", self.write("token", content))
             self.assertIn("token file", message)
             self.assertNotIn("hush", message)

@@ -59,8 +59,10 @@ void print_access_caller(Context& context, const json::value& caller) {
   FieldList list;
   list.add("Identity", field(caller, "identity"));
   std::string groups;
-  for (const json::value& group : array_field(caller, "groups")) {
-    if (group.is_string()) groups.append(groups.empty() ? "" : ", ").append(group.get_string());
+  if (caller.as_object().contains("groups")) {  // only an authenticator's user has them
+    for (const json::value& group : array_field(caller, "groups")) {
+      if (group.is_string()) groups.append(groups.empty() ? "" : ", ").append(group.get_string());
+    }
   }
   if (!groups.empty()) list.add("Groups", groups);
   list.add("Roles", role_names_text(caller));
