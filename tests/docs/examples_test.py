@@ -2,6 +2,7 @@
 """Runs the examples of the user-facing pages, each against a new cluster laid out like the quickstart's."""
 import os
 import re
+import shutil
 import signal
 import sys
 from pathlib import Path
@@ -11,6 +12,7 @@ import transcript
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests/cluster"))
 from harness import ClusterTest, Ports, Settings, main, wait_until  # noqa: E402
+from resp_client import redis_cluster, wait_until_finalized  # noqa: E402
 
 
 class Examples(ClusterTest):
@@ -32,11 +34,17 @@ class Examples(ClusterTest):
         cluster = self.start_quickstart_cluster()
         ports = {f"808{node.index + 1}": node.api_port for node in cluster.nodes}
         ports["9084"] = Ports.take()  # a fourth node that is never started
-        text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda port: str(ports[port[0]]), (ROOT / page).read_text("utf-8"))
-        examples = transcript.parse(text, languages)
+
+        def with_real_ports(text):
+            return re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda port: str(ports[port[0]]), text)
+
+        examples = transcript.parse((ROOT / page).read_text("utf-8"), languages)
+        self.run_examples(page, [transcript.Example(*map(with_real_ports, each)) for each in examples], cluster)
+
+    def run_examples(self, page, examples, cluster):
         self.assertTrue(examples, f"{page} has no examples")
         environment = {"PATH": f"{Settings.build_dir}/bin:{os.environ['PATH']}",
-                       "GREY_ENDPOINTS": f"http://127.0.0.1:{ports['8081']}"}
+                       "GREY_ENDPOINTS": f"http://127.0.0.1:{cluster.nodes[0].api_port}"}
         if failure := transcript.first_failure(examples, cluster.directory, environment):
             self.fail(f"{page}:\n{failure}")
 
@@ -54,6 +62,15 @@ class Examples(ClusterTest):
 
     def test_http_api(self):
         self.check("docs/http-api.md")
+
+    def test_redis(self):
+        self.assertTrue(shutil.which("redis-cli"), "install redis-tools")
+        cluster = self.own(redis_cluster()).start()
+        wait_until_finalized(cluster)
+        # The page shows the default port, and the output that redis-cli prints to a terminal.
+        setup = f'redis-cli() {{ command redis-cli -p {cluster.nodes[0].redis_port} --no-raw "$@"; }}\n'
+        examples = transcript.parse((ROOT / "docs/redis.md").read_text("utf-8"))
+        self.run_examples("docs/redis.md", [transcript.Example(setup, ""), *examples], cluster)
 
     def test_security(self):
         self.check("docs/security.md", ("console",))  # tests/guide runs the others, on several machines
