@@ -6,7 +6,9 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
+#include <string_view>
 
 #include "config/load_config.h"
 #include "daemon/data_dir.h"
@@ -68,6 +70,32 @@ std::string sentences(const std::vector<ConfigError>& errors) {
   return text;
 }
 
+// Whether root has chosen HOME for the user that it has become, instead of passing on a login's.
+bool is_home_chosen() {
+  const char* const home = std::getenv("HOME");
+  struct stat found {};
+  if (!home || ::stat(home, &found) != 0 || ::access(home, X_OK) != 0) return false;
+  if (found.st_uid == ::geteuid()) return true;
+  const passwd* const root = ::getpwuid(0);
+  return found.st_uid == 0 && root && std::string_view(home) != root->pw_dir;
+}
+
+// A key provider must find the files that it finds in the service, and cannot read root's.
+void adopt_user_variables() {
+  const bool keeps_home = is_home_chosen();
+  if (!keeps_home) {
+    for (const char* name : {"HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME",
+                             "XDG_RUNTIME_DIR", "XDG_STATE_HOME"}) {
+      ::unsetenv(name);
+    }
+  }
+  const passwd* const user = ::getpwuid(::geteuid());
+  if (!user) return;
+  if (!keeps_home) ::setenv("HOME", user->pw_dir, 1);
+  ::setenv("USER", user->pw_name, 1);
+  ::setenv("LOGNAME", user->pw_name, 1);
+}
+
 }  // namespace
 
 std::optional<Config> offline_config(const OfflineRequest& request, const std::string& plugin_dir,
@@ -116,7 +144,10 @@ bool become_owner(const std::string& data_dir, std::string* error) {
   const passwd* user = ::getpwuid(found.st_uid);
   const bool groups =
       (user ? ::initgroups(user->pw_name, found.st_gid) : ::setgroups(0, nullptr)) == 0;
-  if (groups && ::setgid(found.st_gid) == 0 && ::setuid(found.st_uid) == 0) return true;
+  if (groups && ::setgid(found.st_gid) == 0 && ::setuid(found.st_uid) == 0) {
+    adopt_user_variables();
+    return true;
+  }
   *error = "cannot switch to user " + std::to_string(found.st_uid) + ", the owner of " + data_dir +
            ": " + std::strerror(errno);
   return false;

@@ -29,7 +29,8 @@ std::vector<PluginFile> offline_plugins(const Config& config, std::string* error
 
 // Where root runs this for the node's own user: becomes the owner of `data_dir`, so that whatever
 // is written belongs to that user and may be read by greyd later. Nothing changes for others, and
-// where the directory is root's or is not there. False with `error`.
+// where the directory is root's or is not there. False with `error`. It also sets that user's
+// HOME, USER and LOGNAME, so the process must have a single thread.
 bool become_owner(const std::string& data_dir, std::string* error);
 
 }  // namespace greyd

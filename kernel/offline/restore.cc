@@ -1,5 +1,6 @@
 #include "offline/restore.h"
 
+#include <pwd.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -84,13 +85,30 @@ bool stays(const std::string& name) {
   return name == "LOCK" || name == "lost+found" || name == kHalfRestoredName;
 }
 
+// Where the data directory is the service user's home, a key command may need its hidden files.
+bool belongs_to_home(const DataDir& data_dir, const std::string& name) {
+  const passwd* const user = name.starts_with('.') ? ::getpwuid(::geteuid()) : nullptr;
+  std::error_code error;
+  return user && user->pw_uid != 0 && fs::equivalent(user->pw_dir, data_dir.path(), error);
+}
+
+bool has_only_home_files(const DataDir& data_dir) {
+  std::error_code error;
+  for (const fs::directory_entry& entry : fs::directory_iterator(data_dir.path(), error)) {
+    const std::string name = entry.path().filename();
+    if (!stays(name) && !belongs_to_home(data_dir, name)) return false;
+  }
+  return !error;
+}
+
 // Why nothing may be restored there, or empty.
 std::string refusal(const OfflineJob& job, const DataDir& data_dir) {
   const std::string place = "node.data_dir " + data_dir.path();
   const StoredIdentity owner = read_owner(data_dir);
   const std::string service = service_directory();
   // Data that does not say whose it is may be all that is left of a member.
-  const bool unknown = owner.node_id.empty() && data_dir.has_data() && !data_dir.is_half_restored();
+  const bool unknown = owner.node_id.empty() && data_dir.has_data() &&
+                       !data_dir.is_half_restored() && !has_only_home_files(data_dir);
   if (unknown || owner.cluster_id != Uuid{} || exists(data_dir, service + "/genesis") ||
       exists(data_dir, service + "/genesis.copy")) {
     return place +
@@ -103,7 +121,7 @@ std::string refusal(const OfflineJob& job, const DataDir& data_dir) {
   std::error_code error;
   for (const fs::directory_entry& entry : fs::directory_iterator(data_dir.path(), error)) {
     const std::string name = entry.path().filename();
-    if (stays(name) || may_go(job, name)) continue;
+    if (stays(name) || belongs_to_home(data_dir, name) || may_go(job, name)) continue;
     return place + " contains unrelated files, such as " + name +
            ": restore requires an empty directory";
   }

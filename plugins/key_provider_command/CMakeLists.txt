@@ -5,11 +5,13 @@ if(NOT TARGET grey_sdk)  # built outside the repository, against the installed S
 endif()
 
 grey_add_plugin(key_provider_command ENTRY plugin.cc
-  SOURCES child_process.cc command_provider.cc redaction.cc spawn_program.cc LIBRARIES ${CMAKE_DL_LIBS})
+  SOURCES child_process.cc command_provider.cc environment.cc environment_file.cc exposure.cc redaction.cc
+          spawn_program.cc
+  LIBRARIES ${CMAKE_DL_LIBS})
 
 if(NOT GREY_BUILD_TESTS)
   return()
 endif()
-grey_add_test(key_provider_command_test SOURCES command_provider_test.cc
+grey_add_test(key_provider_command_test SOURCES command_provider_test.cc environment_test.cc
   LIBRARIES key_provider_command_objects grey::testkit)
 grey_check_plugin(key_provider_command command=cat,${PROJECT_SOURCE_DIR}/tests/sdk/master_keys.txt)

@@ -9,8 +9,6 @@
 #include <csignal>
 #include <cstring>
 
-#include "spawn_program.h"
-
 namespace grey::key_command {
 namespace {
 
@@ -79,13 +77,14 @@ Outcome outcome_of(int status) {
 
 }  // namespace
 
-Outcome run_child(const std::vector<std::string>& command, Clock* clock, uint64_t timeout_ns,
-                  SecretBuffer& out, SecretBuffer& err) {
+Outcome run_child(const std::vector<std::string>& command, const Variables& variables, Clock* clock,
+                  uint64_t timeout_ns, SecretBuffer& out, SecretBuffer& err) {
   OutputPipe out_pipe;
   OutputPipe err_pipe;
   if (!out_pipe.open() || !err_pipe.open()) return start_failure(command[0], errno);
   pid_t pid = 0;
-  const int error = spawn_program(command, out_pipe.write_end(), err_pipe.write_end(), &pid);
+  const int error =
+      spawn_program(command, variables, out_pipe.write_end(), err_pipe.write_end(), &pid);
   if (error != 0) return start_failure(command[0], error);
 
   const uint64_t deadline_ns = clock->monotonic_ns() + timeout_ns;

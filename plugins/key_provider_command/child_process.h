@@ -7,6 +7,7 @@
 
 #include "grey/glue/master_keys.h"
 #include "grey/loop.h"
+#include "spawn_program.h"
 
 namespace grey::key_command {
 
@@ -17,8 +18,8 @@ struct Outcome {
 
 // Blocks until the program exits. Its process group is killed at the timeout, or when `out` is
 // full. Standard error that does not fit in `err` is discarded.
-Outcome run_child(const std::vector<std::string>& command, Clock* clock, uint64_t timeout_ns,
-                  SecretBuffer& out, SecretBuffer& err);
+Outcome run_child(const std::vector<std::string>& command, const Variables& variables, Clock* clock,
+                  uint64_t timeout_ns, SecretBuffer& out, SecretBuffer& err);
 
 }  // namespace grey::key_command
 

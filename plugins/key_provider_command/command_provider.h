@@ -16,7 +16,10 @@ class CommandProvider final : public KeyProviderPlugin {
   Status fetch_keys(MasterKeyReceiver* receiver, ErrorText* error) noexcept override;
 
  private:
+  void report_exposure(const std::string& problem);
+
   std::vector<std::string> command_;
+  std::string exposure_;  // as last reported
 };
 
 }  // namespace grey::key_command

@@ -9,8 +9,10 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <fstream>
 
 #include "child_process.h"
+#include "environment.h"
 #include "grey/testkit/fake_host.h"
 #include "grey/testkit/received_keys.h"
 #include "redaction.h"
@@ -38,7 +40,10 @@ class CommandProviderTest : public ::testing::Test {
   std::string shell(const std::string& script) { return fetch("sh,-c," + script); }
 
   std::string output_of(const std::vector<std::string>& command) {
-    EXPECT_EQ(run_child(command, host_.clock(), 60'000'000'000, out_, err_).problem, "");
+    EXPECT_EQ(run_child(command, inherited_environment(process_sources("")), host_.clock(),
+                        60'000'000'000, out_, err_)
+                  .problem,
+              "");
     return std::string(out_.text());
   }
 
@@ -99,7 +104,7 @@ TEST_F(CommandProviderTest, ATimeoutKillsTheProcessGroup) {
   ASSERT_EQ(::mkfifo(fifo.c_str(), 0600), 0);
   pollfd hangup{::open(fifo.c_str(), O_RDONLY | O_NONBLOCK), 0, 0};
   const Outcome outcome =
-      run_child({"sh", "-c", "(echo; sleep 60) 3>\"$0\" & wait", fifo}, &clock, 1, out_, err_);
+      run_child({"sh", "-c", "(echo; sleep 60) 3>\"$0\" & wait", fifo}, {}, &clock, 1, out_, err_);
   EXPECT_EQ(outcome.code, StatusCode::timed_out);
   EXPECT_EQ(::poll(&hangup, 1, 30'000), 1);
   ::close(hangup.fd);
@@ -126,6 +131,26 @@ TEST_F(CommandProviderTest, PassesTheEnvironmentExceptTheNotifySocket) {
   ::setenv("NOTIFY_SOCKET", "unused", 1);
   ::setenv("KEY_NAME", "grey", 1);
   EXPECT_EQ(output_of({"sh", "-c", "echo $KEY_NAME$NOTIFY_SOCKET"}), "grey\n");
+}
+
+TEST_F(CommandProviderTest, AnEnvironmentFileReplacesTheVariablesAtEachRun) {
+  const std::string directory = host_.fake_files().folder();
+  const std::string file = directory + "/variables";
+  host_.settings["environment_file"] = file;
+  EXPECT_THAT(fetch("true"), HasSubstr("cannot read the environment file " + file));
+  std::ofstream(file) << "secret\n";
+  EXPECT_EQ(fetch("true"),
+            "the environment file " + file + " is invalid: line 1 is not NAME=VALUE");
+
+  ::setenv("KEY_NAME", "inherited", 1);
+  std::ofstream(directory + "/print") << "#!/bin/sh\necho $VALUE$KEY_NAME\n";
+  std::ofstream(file) << "VALUE=" << key_;
+  EXPECT_THAT(fetch("print"), HasSubstr("No such file"));
+  std::ofstream(file, std::ios::app) << "\nPATH=/nonexistent:" << directory;
+  EXPECT_THAT(fetch("print"), HasSubstr("Permission denied"));
+  ::chmod((directory + "/print").c_str(), 0700);
+  EXPECT_EQ(fetch("print"), "");
+  EXPECT_THAT(keys_.hex, ElementsAre(key_));
 }
 
 TEST_F(CommandProviderTest, PassesNoDescriptors) {

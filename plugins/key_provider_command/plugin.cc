@@ -14,6 +14,11 @@ GREY_PLUGIN_DESCRIPTOR(
           .type = "list",
           .documentation = "The program and its arguments, run without a shell. It prints the "
                            "master keys: 64 hexadecimal digits per line, the current key first."},
+         {.name = "environment_file",
+          .type = "path",
+          .documentation = "A file of NAME=VALUE lines, such as VAULT_ADDR, that is read before "
+                           "each run. The program then gets these variables instead of greyd's, "
+                           "so it runs alike for the service, checks and offline commands."},
          {.name = "timeout",
           .type = "duration",
           .default_text = "30s",

@@ -3,12 +3,13 @@
 #include <dirent.h>
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
-#include <string_view>
+#include <sstream>
 
 namespace grey::key_command {
 namespace {
@@ -38,14 +39,30 @@ void set_attributes(posix_spawnattr_t* attributes) {
       attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
 }
 
-// With NOTIFY_SOCKET, systemd would take the child's status reports for greyd's.
-std::vector<char*> child_environment() {
-  std::vector<char*> variables;
-  for (char** entry = environ; *entry; ++entry) {
-    if (!std::string_view(*entry).starts_with("NOTIFY_SOCKET=")) variables.push_back(*entry);
+// posix_spawnp() would search greyd's PATH instead of the child's. Returns 0 or an errno value.
+int find_program(const Variables& variables, std::string* program) {
+  if (program->find('/') != std::string::npos) return 0;
+  const auto path = variables.find("PATH");
+  std::istringstream directories(path == variables.end() ? "/bin:/usr/bin" : path->second);
+  int error = ENOENT;
+  for (std::string directory; std::getline(directories, directory, ':');) {
+    const std::string file = (directory.empty() ? "." : directory) + "/" + *program;
+    struct stat info = {};
+    if (::stat(file.c_str(), &info) != 0 || !S_ISREG(info.st_mode)) continue;
+    if (::access(file.c_str(), X_OK) == 0) {
+      *program = file;
+      return 0;
+    }
+    error = errno;
   }
-  variables.push_back(nullptr);
-  return variables;
+  return error;
+}
+
+// Ends with a null pointer, and refers to `texts`.
+std::vector<char*> pointers_to(std::vector<std::string>& texts) {
+  std::vector<char*> pointers(texts.size() + 1);
+  for (size_t i = 0; i < texts.size(); ++i) pointers[i] = texts[i].data();
+  return pointers;
 }
 
 }  // namespace
@@ -62,9 +79,13 @@ int close_open_descriptors(posix_spawn_file_actions_t* actions) {
   return error;
 }
 
-int spawn_program(std::vector<std::string> command, int stdout_fd, int stderr_fd, pid_t* pid) {
-  std::vector<char*> arguments(command.size() + 1);
-  for (size_t i = 0; i < command.size(); ++i) arguments[i] = command[i].data();
+int spawn_program(std::vector<std::string> command, const Variables& variables, int stdout_fd,
+                  int stderr_fd, pid_t* pid) {
+  std::string program = command.front();
+  if (const int error = find_program(variables, &program); error != 0) return error;
+  std::vector<std::string> assignments;
+  assignments.reserve(variables.size());
+  for (const auto& [name, value] : variables) assignments.emplace_back(name + "=").append(value);
 
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
@@ -73,8 +94,8 @@ int spawn_program(std::vector<std::string> command, int stdout_fd, int stderr_fd
   ::posix_spawn_file_actions_init(&actions);
   int error = set_descriptors(&actions, stdout_fd, stderr_fd);
   if (error == 0) {
-    error = ::posix_spawnp(pid, arguments[0], &actions, &attributes, arguments.data(),
-                           child_environment().data());
+    error = ::posix_spawn(pid, program.c_str(), &actions, &attributes, pointers_to(command).data(),
+                          pointers_to(assignments).data());
   }
   ::posix_spawn_file_actions_destroy(&actions);
   ::posix_spawnattr_destroy(&attributes);

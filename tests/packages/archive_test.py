@@ -79,6 +79,9 @@ class Archive(unittest.TestCase):
         self.refused(f"{INSTALL} --client-only", "holds the server")
         self.refused(f"{INSTALL} --prefix /opt/grey", "another prefix")
 
+    def test_3_the_users_home_is_outside_the_data_directory(self):
+        self.assertEqual(self.node.check("stat -c '%n %U %a' ~grey"), "/var/lib/grey-home grey 700\n")
+
     def test_4_a_full_disk_leaves_the_old_version(self):
         self.node.check("mount -t tmpfs -o size=4k tmpfs /usr/local/share/man")
         self.addCleanup(self.node.check, "umount /usr/local/share/man")

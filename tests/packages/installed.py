@@ -25,6 +25,9 @@ LimitNOFILE=65536
 [Install]
 WantedBy=multi-user.target
 """
+# Like Vault's client, it needs a variable, and creates ~/.cache.
+KEY_COMMAND = ('plugins: {options: {command: {environment_file: %s, '
+               'command: [sh, -c, "mkdir -p ~/.cache && printenv KEY_FILE | xargs cat"]}}}')
 PRIVATE_FILES = "/etc/grey/backup.env /etc/grey/certs/server.key /etc/grey/master.key /var/backups/grey/old.snap"
 
 
@@ -54,10 +57,12 @@ def check_key_providers(node: Machine) -> None:
     # Offline commands run as the data directory's owner.
     node.check(f"chgrp grey {key} && CREDENTIALS_DIRECTORY=/etc/grey greyctl fsck --config {config}")
 
+    variables = "/etc/grey/key-command.env"
     node.check(f"set -e; rm -r {drop_ins}; systemctl daemon-reload; sed -i 's/: file/: command/' {config}; "
-               f"echo 'plugins: {{options: {{command: {{command: [cat, {key}]}}}}}}' >>{config}")
+               f"echo 'KEY_FILE={key}' >{variables}; echo '{KEY_COMMAND % variables}' >>{config}")
     restart(node)
     node.check(f"{new_key} -g grey && greyctl encryption rotate")
+    node.check("systemctl stop greyd && greyctl fsck && ls -d /var/lib/grey-home/.cache && ! ls /var/lib/grey/.cache")
     restart(node)
     assert node.check("greyctl kv get secret") == "marker-value"
 
