@@ -102,6 +102,29 @@ void add_unverified_keys(const boost::json::array& nodes, CheckResult* result) {
   add_if_on_any_node(std::move(credentials), result);
 }
 
+// Only advice, because every machine with one disk has it. Worse exposures are status problems.
+void add_keys_beside_data(const Documents& documents, CheckResult* result) {
+  Finding finding{.id = "encryption.key_beside_data",
+                  .severity = Severity::advice,
+                  .cause =
+                      "A lost disk would include the master key, because its file is on the "
+                      "same file system as the data",
+                  .remedy =
+                      "Move the key file or the data to another disk, or fetch the key from "
+                      "a key service (docs/vault.md).",
+                  .command = "greyctl cluster status"};
+  const auto says_so = [](const boost::json::value& notice) {
+    const std::string text = display(notice);
+    return text.starts_with("the master key file ") &&
+           text.ends_with(" is on the same file system as the data");
+  };
+  for (const boost::json::value& node : list_at(documents.diagnostics.body, "nodes")) {
+    if (std::ranges::any_of(list_at(node, "notices"), says_so))
+      finding.nodes.push_back(field(node, "id"));
+  }
+  add_if_on_any_node(std::move(finding), result);
+}
+
 void add_unfinished_rotation(const boost::json::array& nodes, CheckResult* result) {
   Finding pending{.id = "encryption.rotation_pending",
                   .severity = Severity::advice,
@@ -190,6 +213,7 @@ std::optional<CheckResult> check_encryption(const Documents& documents) {
   add_unverified_keys(nodes, &result);
   add_unencrypted_files(nodes, &result);
   add_unfinished_rotation(nodes, &result);
+  add_keys_beside_data(documents, &result);
   add_plaintext_links(documents, &result);
   add_plaintext_backups(documents, &result);
   return result;

@@ -39,6 +39,12 @@ TEST_F(EncryptedDoctor, PassesOnlyIfEveryNodeIsKnownToBeEncrypted) {
                           "advice encryption.old_keys b"));
 }
 
+TEST_F(EncryptedDoctor, AKeyBesideTheDataIsAdvice) {
+  documents_.diagnostics.body.at("nodes").at(1).as_object()["notices"] =
+      json::array{"other", "the master key file /key is on the same file system as the data"};
+  EXPECT_THAT(findings(), ElementsAre("advice encryption.key_beside_data b"));
+}
+
 TEST_F(EncryptedDoctor, WarnsOfPlaintextLinks) {
   set("/nodes/2/config/security.tls.enabled", "false");
   EXPECT_THAT(findings(), Contains("warning encryption.peer_links c"));

@@ -4,7 +4,7 @@ if(NOT TARGET grey_sdk)  # built outside the repository, against the installed S
   find_package(GreyDistributed REQUIRED)
 endif()
 
-grey_add_plugin(key_provider_file ENTRY plugin.cc SOURCES file_provider.cc)
+grey_add_plugin(key_provider_file ENTRY plugin.cc SOURCES exposure.cc file_provider.cc)
 
 if(NOT GREY_BUILD_TESTS)
   return()

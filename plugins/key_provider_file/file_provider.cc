@@ -4,12 +4,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 
 #include "grey/glue/master_keys.h"
+#include "grey/glue/ref.h"
+#include "grey/notices.h"
 
 namespace grey::key_file {
 namespace {
@@ -61,32 +62,6 @@ std::string read_file(const std::string& path, SecretBuffer& text) {
   return problem;
 }
 
-bool is_inside(const fs::path& file, const fs::path& directory) {
-  std::error_code error;
-  const fs::path inner = fs::canonical(file, error);
-  const fs::path outer = fs::canonical(directory, error);
-  return !error &&
-         std::mismatch(outer.begin(), outer.end(), inner.begin(), inner.end()).first == outer.end();
-}
-
-bool warn_if_exposed(Host* host, const std::string& path) {
-  bool is_exposed = false;
-  struct stat info = {};
-  if (::stat(path.c_str(), &info) == 0 && (info.st_mode & S_IROTH) != 0) {
-    log_line(host, LogLevel::warning, "the master key file ", path,
-             " is world-readable; restrict it with chmod o-rwx");
-    is_exposed = true;
-  }
-  const char* data_dir = host->config()->text("node.data_dir");
-  if (data_dir && is_inside(path, data_dir)) {
-    log_line(host, LogLevel::warning, "the master key file ", path,
-             " is inside the data directory, so anyone with that disk can decrypt the data; move "
-             "the file to another disk");
-    is_exposed = true;
-  }
-  return is_exposed;
-}
-
 }  // namespace
 
 Status FileProvider::fetch_keys(MasterKeyReceiver* receiver, ErrorText* error) noexcept {
@@ -95,6 +70,8 @@ Status FileProvider::fetch_keys(MasterKeyReceiver* receiver, ErrorText* error) n
     set_error(error, problem);
     return make_status(looks_like_key(path) ? StatusCode::invalid_argument : StatusCode::io_error);
   }
+  const char* data_dir = host()->config()->text("node.data_dir");
+  report(find_exposure(path, data_dir ? data_dir : ""));
   SecretBuffer text(kMaxKeyTextBytes + 1);  // the extra byte reveals a file that is too large
   if (const std::string problem = read_file(path, text); !problem.empty()) {
     set_error(error, "cannot read the master key file " + path + ": " + problem);
@@ -104,8 +81,18 @@ Status FileProvider::fetch_keys(MasterKeyReceiver* receiver, ErrorText* error) n
     set_error(error, "the master key file " + path + " is invalid: " + problem);
     return make_status(StatusCode::invalid_argument);
   }
-  if (!has_warned_) has_warned_ = warn_if_exposed(host(), path);
   return ok_status();
+}
+
+void FileProvider::report(const Exposure& exposure) {
+  if (!exposure.problem.empty() && exposure.problem != logged_problem_) {
+    log_line(host(), LogLevel::warning, exposure.problem);
+  }
+  logged_problem_ = exposure.problem;
+  if (const auto notices = query_interface<Notices>(host())) {
+    notices->set("plugins.problem.file", NoticeKind::problem, exposure.problem.c_str());
+    notices->set("file.same_file_system", NoticeKind::notice, exposure.notice.c_str());
+  }
 }
 
 }  // namespace grey::key_file

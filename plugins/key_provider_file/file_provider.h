@@ -2,6 +2,9 @@
 #ifndef GREY_KEY_FILE_FILE_PROVIDER_H_
 #define GREY_KEY_FILE_FILE_PROVIDER_H_
 
+#include <string>
+
+#include "exposure.h"
 #include "grey/glue/key_provider_plugin.h"
 
 namespace grey::key_file {
@@ -12,7 +15,9 @@ class FileProvider final : public KeyProviderPlugin {
   Status fetch_keys(MasterKeyReceiver* receiver, ErrorText* error) noexcept override;
 
  private:
-  bool has_warned_ = false;  // periodic checks must not fill the log
+  void report(const Exposure& exposure);
+
+  std::string logged_problem_;  // periodic checks must not fill the log
 };
 
 }  // namespace grey::key_file

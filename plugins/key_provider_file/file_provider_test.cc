@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cstdlib>
 #include <filesystem>
@@ -99,6 +100,39 @@ TEST_F(FileProviderTest, WarnsOfAFileInTheDataDirectory) {
   std::filesystem::create_symlink(data_dir + "/key", path_);
   EXPECT_EQ(fetch(path_), "");
   EXPECT_THAT(log_, HasSubstr("inside the data directory"));
+}
+
+TEST_F(FileProviderTest, LogsEachExposureOnce) {
+  for (int round = 0; round < 2; ++round) {
+    ::chmod(path_.c_str(), 0644);
+    EXPECT_EQ(fetch(path_), "");
+    EXPECT_NE(log_, "");
+    log_.clear();
+    EXPECT_EQ(fetch(path_), "");
+    ::chmod(path_.c_str(), 0640);
+    EXPECT_EQ(fetch(path_), "");
+    EXPECT_EQ(log_, "");
+  }
+}
+
+TEST_F(FileProviderTest, SharingTheFileSystemIsOnlyANotice) {
+  const Exposure beside = find_exposure(path_, directory_ + "/not/created/yet");
+  EXPECT_EQ(beside.problem, "");
+  EXPECT_THAT(beside.notice, HasSubstr("on the same file system as the data"));
+  EXPECT_EQ(find_exposure(path_, "/proc/self").notice, "");
+  EXPECT_EQ(find_exposure(path_, directory_).notice, "");  // the problem says more
+  EXPECT_EQ(find_exposure(directory_ + "/missing", directory_).problem, "");
+}
+
+TEST_F(FileProviderTest, AGroupWithoutTheServiceExposesTheKey) {
+  constexpr uid_t kService = 54321;
+  if (::chown(path_.c_str(), kService, kService) != 0) GTEST_SKIP() << "needs root";
+  ::chmod(directory_.c_str(), 0755);
+  ASSERT_EQ(::seteuid(kService), 0);
+  const Exposure exposure = find_exposure(path_, "");
+  ASSERT_EQ(::seteuid(0), 0);
+  EXPECT_THAT(exposure.problem, HasSubstr("readable by group 54321"));
+  EXPECT_EQ(find_exposure(path_, "").problem, "");  // root cannot tell the service's groups
 }
 
 }  // namespace
