@@ -8,7 +8,7 @@ import released
 from control_plane import CHART
 from kubernetes_test import Release
 from runtime import scratch, wait_for
-from values_test import ADDITIONS, ZONE
+from values_test import ADDITIONS, ENCRYPTION, ZONE
 
 
 class ZonedRelease(Release):
@@ -89,6 +89,50 @@ class UpgradeTest(ZonedRelease):
         claims = self.plane.call("GET", f"{self.kubelet.api}/persistentvolumeclaims")["items"]
         claims += json.loads(self.kubectl("get", "statefulset/grey", "-ojson").stdout)["spec"]["volumeClaimTemplates"]
         self.assertEqual([claim["spec"]["resources"]["requests"]["storage"] for claim in claims], [size] * 4)
+
+
+class EncryptedTest(Release):
+    def set_keys(self, method, path, *keys):
+        self.plane.call(method, f"{self.kubelet.api}/{path}",
+                        {"metadata": {"name": "grey-key"}, "stringData": {"master.key": "\n".join(keys)}})
+
+    def master_keys(self):
+        return {node["master_key"] for node in self.greyctl("encryption", "status")["nodes"]}
+
+    def test_a_running_release_is_encrypted_and_changes_its_key(self):
+        self.prepare("encrypted")
+        old, new = "ab" * 32, "cd" * 32
+        with self.step("install"):
+            self.upgrade()
+            three = self.settle(3)
+            self.start_client()
+
+        with self.step("enable encryption"):
+            self.set_keys("POST", "secrets", old)
+            self.upgrade(**ENCRYPTION)
+            self.assertEqual(self.settle(3), three)
+            self.assertEqual(self.container("grey-0").exec("greyctl", "encryption", "rewrite").returncode, 0)
+            self.assertEqual(self.greyctl("encryption", "status")["state"], "encrypted")
+            self.assertEqual(self.container("grey-0").exec("grep", "-r", old, "/var/lib/grey").returncode, 1)
+            self.assertNotIn("master key", str(self.greyctl("cluster", "status")["problems"]))
+            first, = self.master_keys()
+
+        with self.step("change the key; this kubelet updates a secret only in new pods"):
+            self.set_keys("PUT", "secrets/grey-key", new, old)
+            self.upgrade(podLabels={"key": "new"})
+            self.assertEqual(self.settle(3), three)
+            second, = self.master_keys()
+            self.assertNotEqual(first, second)
+            self.set_keys("PUT", "secrets/grey-key", new)
+
+        with self.step("check a volume with the new key alone"):
+            self.upgrade(maintenance=["grey-2"], wait=False)
+            self.kubectl("delete", "pod", "grey-2")
+            wait_for("maintenance", lambda: any("greyd does not run" in run.log() for pod in self.kubelet.history
+                                                for run in pod.containers))
+            done = self.container("grey-2").exec("greyctl", "fsck")
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.upgrade(succeeds=False, encryption={})
 
 
 class DevelopmentTest(Release):

@@ -95,6 +95,18 @@ class ImageTest(unittest.TestCase):
         self.assertEqual(node.stop(), 0)
         json.loads(node.log().splitlines()[0])
 
+    def test_master_key_from_a_file_or_a_command(self):
+        keys = scratch("keys")
+        (keys / "master.key").write_text("ab" * 32)
+        node = self.serve({**SMALL, "GREY_MASTER_KEY_FILE": "/keys/master.key"}, mounts={"/keys": keys})
+        self.assertEqual(node.exec("test", "-f", "/var/lib/grey/keyring").returncode, 0)
+        (keys / "grey.yaml").write_text("""
+            node: {id: a}
+            security: {encryption: {key_provider: command}}
+            plugins: {options: {command: {command: [sh, -c, 'mkdir -p ~/.cache && cat /keys/master.key']}}}""")
+        node = self.serve({"GREY_CONFIG": "/keys/grey.yaml"}, "live", mounts={"/keys": keys})
+        self.assertEqual(node.exec("test", "-d", "/tmp/.cache").returncode, 0)
+
     def test_node_without_its_peers_is_live_but_unhealthy(self):
         node = self.serve({**SMALL, "GREY_BOOTSTRAP_PEERS": "localhost:9080,node-2:9080,node-3:9080"}, "live")
         check = node.exec(*image.config()["Healthcheck"]["Test"][1:])

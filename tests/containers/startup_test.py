@@ -37,6 +37,17 @@ class EntryPointTest(StartupCase):
             self.assertEqual(config["plugins"]["api"], ["http", *plugins])
         self.assertIn("GREY_ETCD must be true or false, not 'yes'", self.generate(GREY_ETCD="yes", status=78))
 
+    def test_encryption_with_and_without_tls(self):
+        for tls in ({}, {f"GREY_TLS_{name}_FILE": "/file" for name in ("CERT", "KEY", "CA")}):
+            self.generate(GREY_MASTER_KEY_FILE="/run/key", **tls)
+            config = yaml.safe_load((self.root / "grey.yaml").read_text())
+            self.assertEqual(config["security"]["encryption"], {"key_provider": "file"})
+            self.assertEqual(config["plugins"]["options"]["file"], {"path": "${GREY_MASTER_KEY_FILE}"})
+            self.assertEqual("tls" in config["security"], bool(tls))
+        refusal = self.generate(GREY_MASTER_KEY_FILE="ab" * 32, status=78)
+        self.assertIn("must be the absolute path", refusal)
+        self.assertNotIn("abab", refusal)
+
 
 class ZoneTest(StartupCase):
     def setUp(self):

@@ -10,6 +10,7 @@ from template_test import API, CHART, TLS, TemplateCase, nested
 ZONE = "topology.kubernetes.io/zone"
 NODES, DRAIN, AGENTS = ("StatefulSet", "grey"), ("Job", "grey-drain"), ("Deployment", "grey-backup")
 BACKUP = {"backup": {"repository": "s3://bucket/grey"}}
+ENCRYPTION = {"encryption": {"secretName": "grey-key"}}
 ADDITIONS = {
     "commonLabels": {"team": "1"}, "podLabels": {"tier": "true"}, "extraEnv": [{"name": "LEVEL", "value": "info"}],
     "extraVolumes": [{"name": "extra", "configMap": {"name": "extra"}}],
@@ -160,6 +161,45 @@ class ValuesTest(TemplateCase):
                 self.assertIn(message, self.refusal(values))
 
 
+class EncryptionTest(TemplateCase):
+    def test_only_the_nodes_get_the_key_and_it_follows_the_secret(self):
+        values = {**ENCRYPTION, **TLS, **BACKUP}
+        config, objects = self.config(values), self.render(values)
+        self.assertEqual(config["security"]["encryption"], {"key_provider": "file"})
+        self.assertTrue(config["security"]["tls"]["enabled"] and config["plugins"]["options"]["http"])
+        path, pod = Path(config["plugins"]["options"]["file"]["path"]), pod_spec(objects)
+        mount, = (item for item in pod["containers"][0]["volumeMounts"] if path.is_relative_to(item["mountPath"]))
+        self.assertEqual(mount, {"name": "master-key", "mountPath": str(path.parent), "readOnly": True})
+        self.assertIn({"name": "master-key", "secret": {
+            "secretName": "grey-key", "items": [{"key": "master.key", "path": path.name}], "defaultMode": 0o440}},
+            pod["volumes"])
+        for key in (DRAIN, AGENTS):
+            self.assertNotIn("grey-key", str(objects[key]))
+
+    def test_bad_values_are_refused(self):
+        for values, message in [
+                ({"encryption": {"secret": "a"}}, "secret"), (nested("encryption.secretName", "A b"), "secretName"),
+                (nested("encryption.secretName", "ab" * 32), "looks like a key"),
+                (nested("config.storage.engine", "lmdb"), "needs the engine rocksdb"),
+                (nested("config.security.encryption.key_provider", "command"), "conflicts"),
+                (nested("config.plugins.options.file.path", "/var/lib/grey/key"), "conflicts"),
+                ({"extraVolumes": [{"name": "master-key"}]}, "another name"),
+                ({"extraVolumes": [{"name": "a"}],
+                  "extraVolumeMounts": [{"name": "a", "mountPath": "/etc/grey/encryption/"}]}, "another path")]:
+            with self.subTest(values):
+                self.assertIn(message, self.refusal({**ENCRYPTION, **values}))
+
+    def test_it_can_be_enabled_but_not_dropped(self):
+        own_provider = nested("config.security.encryption.key_provider", "command")
+        self.assertNotIn("keyProvider", self.deploy({})["data"])
+        self.render(ENCRYPTION, "--is-upgrade")
+        for old, new in [(ENCRYPTION, own_provider), (own_provider, ENCRYPTION)]:
+            self.deploy(old)
+            self.render(new, "--is-upgrade")
+            self.assertIn("the volumes are encrypted", self.refusal({}, "--is-upgrade"))
+        self.render({})  # the claims were deleted
+
+
 class ReleasedChartTest(TemplateCase):
     def setUp(self):
         super().setUp()
@@ -188,7 +228,7 @@ class ReleasedChartTest(TemplateCase):
     def test_new_values_change_no_immutable_field(self):
         old = self.install_old(BACKUP)
         for self.chart in (CHART, self.reusing):
-            new = self.render({**BACKUP, **ADDITIONS, "zones": {"nodeLookup": True},
+            new = self.render({**BACKUP, **ADDITIONS, **ENCRYPTION, "zones": {"nodeLookup": True},
                                "serviceMonitor": {"enabled": True}}, "--is-upgrade")
             self.assertIn("ClusterRole", kinds(new))
             for key in (NODES, AGENTS):

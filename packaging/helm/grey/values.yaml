@@ -49,6 +49,11 @@ tls:
   secretName: ""
   clientAuth: require
 
+encryption:
+  # A secret whose key `master.key` holds the master keys, one per line and the current one first.
+  # Setting it enables encryption at rest, which cannot be undone. Keep a copy outside the cluster.
+  secretName: ""
+
 access:
   # A secret whose key `token` holds a token with a role that has --cluster write. With access control
   # enforced, scaling needs it unless the pods' certificate is an admin. Without TLS, it also needs

@@ -64,6 +64,31 @@
 {{- end -}}
 {{- end -}}
 
+{{- define "grey.checkEncryption" -}}
+{{- if (.Values.encryption).secretName -}}
+  {{- $config := .Values.config | default dict -}}
+  {{- if or (($config.security).encryption).key_provider ((($config.plugins).options).file).path -}}
+    {{- fail "encryption.secretName conflicts with config.security.encryption.key_provider and config.plugins.options.file.path; remove those, or the secret's name" -}}
+  {{- end -}}
+  {{- if eq (($config.storage).engine | toString) "lmdb" -}}
+    {{- fail "encryption.secretName needs the engine rocksdb, but config.storage.engine is lmdb" -}}
+  {{- end -}}
+  {{- if regexMatch "^[0-9a-f]{64}$" .Values.encryption.secretName -}}
+    {{- fail "encryption.secretName looks like a key; store a new key in a secret, and set the value to that secret's name" -}}
+  {{- end -}}
+  {{- range .Values.extraVolumes -}}
+    {{- if eq .name "master-key" -}}
+      {{- fail "extraVolumes lists master-key, which encryption.secretName reserves; choose another name" -}}
+    {{- end -}}
+  {{- end -}}
+  {{- range .Values.extraVolumeMounts -}}
+    {{- if regexMatch "^/etc/grey/encryption(/|$)" (toString .mountPath) -}}
+      {{- fail (printf "extraVolumeMounts uses %s, which encryption.secretName reserves; choose another path" .mountPath) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The keys of grey.yaml that the chart depends on, each with what to do instead. */}}
 {{- define "grey.managedKeys" -}}
 cluster: the first replicationFactor pods are the bootstrap peers
@@ -160,6 +185,9 @@ Kubernetes cannot change persistence.size in an existing StatefulSet. Run these 
   {{- end -}}
   {{- if and $hasData $.Release.IsInstall (lt (int $.Values.replicas) (int .replicas)) -}}
     {{- fail (printf "the volume claims hold a cluster of %s nodes; install with replicas: %s and then scale down, or delete the claims to start an empty cluster" .replicas .replicas) -}}
+  {{- end -}}
+  {{- if and $hasData .keyProvider (not (include "grey.keyProvider" $)) -}}
+    {{- fail "the volumes are encrypted, and the pods could not start without the master key; set encryption.secretName, or pass your values file with --values. If no pod has started with the key, use helm rollback" -}}
   {{- end -}}
   {{- $change := printf "%s to %s" .tls (include "grey.tlsMode" $) -}}
   {{- if and $.Release.IsUpgrade (eq $change "required to off") -}}

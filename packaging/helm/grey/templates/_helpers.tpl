@@ -78,10 +78,23 @@ labels:
 {{- define "grey.config" -}}
 {{- include "grey.checkConfig" . -}}
 {{- $config := mergeOverwrite (include "grey.baseConfig" . | fromYaml) (.Values.config | default dict) -}}
+{{- if (.Values.encryption).secretName -}}
+  {{- $config = mergeOverwrite $config (include "grey.encryptionConfig" . | fromYaml) -}}
+{{- end -}}
 {{- range include "grey.protocols" . | fromYamlArray -}}
   {{- $_ := append $config.plugins.api .plugin | uniq | set $config.plugins "api" -}}
 {{- end -}}
 {{- toYaml $config -}}
+{{- end -}}
+
+{{- define "grey.encryptionConfig" -}}
+security: {encryption: {key_provider: file}}
+plugins: {options: {file: {path: /etc/grey/encryption/master.key}}}
+{{- end -}}
+
+{{/* From encryption.secretName or from config. Empty without encryption at rest. */}}
+{{- define "grey.keyProvider" -}}
+{{- (((include "grey.config" . | fromYaml).security).encryption).key_provider | default "" -}}
 {{- end -}}
 
 {{/* The enabled client protocols besides HTTP. */}}

@@ -1,6 +1,7 @@
 {{- include "grey.checkValues" . }}
 {{- include "grey.checkZones" . }}
 {{- include "grey.checkAdditions" . }}
+{{- include "grey.checkEncryption" . }}
 {{- include "grey.checkChange" . }}
 {{- include "grey.checkVolumeSize" . }}
 # Describes the deployed release. Helm updates it only after the drain job has succeeded.
@@ -15,6 +16,9 @@ data:
   replicas: {{ int .Values.replicas | quote }}
   replicationFactor: {{ include "grey.replicationFactor" . | quote }}
   tls: {{ include "grey.tlsMode" . | quote }}
+  {{- with include "grey.keyProvider" . }}
+  keyProvider: {{ quote . }}
+  {{- end }}
   zoneSource: {{ include "grey.zoneSource" . | quote }}
   maintenance: {{ join " " .Values.maintenance | quote }}
   # If all bootstrap peers lose their volumes, the other members must reach them before they form

@@ -119,6 +119,10 @@ spec:
             - {name: tmp, mountPath: /tmp}
             - {name: scale, mountPath: /etc/grey/scale, readOnly: true}
             {{- include "grey.mounts" . | nindent 12 }}
+            {{- if (.Values.encryption).secretName }}
+            # Without subPath, the file follows the secret, so a rotation restarts no pod.
+            - {name: master-key, mountPath: /etc/grey/encryption, readOnly: true}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - {name: tmp, emptyDir: {}}
@@ -130,6 +134,13 @@ spec:
         - {name: scale, configMap: {name: {{ $name }}-scale}}
         {{- include "grey.tlsVolume" . | nindent 8 }}
         {{- with include "grey.accessVolume" . }}{{ nindent 8 . }}{{ end }}
+        {{- with (.Values.encryption).secretName }}
+        - name: master-key
+          secret:
+            secretName: {{ quote . }}
+            items: [{key: master.key, path: master.key}]
+            defaultMode: 288  # 0440
+        {{- end }}
         {{- if eq $zoneSource "node" }}
         - name: account
           projected:
