@@ -11,3 +11,7 @@ add_test(NAME guide COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/ru
                             ${CMAKE_SOURCE_DIR}/docs/repair.md ${CMAKE_SOURCE_DIR}/docs/operations.md)
 set_tests_properties(guide PROPERTIES TIMEOUT 2400 SKIP_RETURN_CODE 77 LABELS guide FIXTURES_REQUIRED packages
                      COST 900)
+add_test(NAME guide_vault COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/vault_test.py
+                                  --packages ${CMAKE_SOURCE_DIR}/build/packages-tests/this)
+set_tests_properties(guide_vault PROPERTIES TIMEOUT 1800 SKIP_RETURN_CODE 77 LABELS "guide;rotating"
+                     FIXTURES_REQUIRED packages)
