@@ -22,6 +22,7 @@
 #include "daemon/daemon.h"
 #include "daemon/data_engines.h"
 #include "daemon/dev_node.h"
+#include "daemon/notice_relay.h"
 #include "daemon/reload_socket.h"
 #include "daemon/runtime_sizing.h"
 #include "daemon/shown_settings.h"
@@ -111,21 +112,23 @@ int exit_status_of(const KeyError& error) {
   return error.cause == KeyError::Cause::data ? kExitData : kExitConfig;
 }
 
-int run_daemon(DaemonParts parts, KeyManager* keys) {
+int run_daemon(DaemonParts parts, KeyManager* keys, NoticeRelay* provider_notices) {
   constexpr uint64_t kLogFlushMs = 1000;
   if (!keys) return Daemon(parts).run();
   NamedLog log(parts.log_sink, "greyd");
   KeyMonitor monitor(keys, &log);
   parts.keys = &monitor;
-  parts.start_keys = [keys, &monitor](grey::Notices* notices) -> StartFailure {
+  parts.start_keys = [keys, provider_notices, &monitor](grey::Notices* notices) -> StartFailure {
     if (!keys->missing_key_problem().empty()) return {kExitData, "a data key is missing"};
     if (const KeyError error = keys->start()) return {exit_status_of(error), error.message};
+    provider_notices->forward_to(notices);
     monitor.start(notices);  // its checks must not overlap with start()
     return {};
   };
   auto daemon = std::make_unique<Daemon>(parts);
   int status = daemon->run();
   const bool is_provider_idle = monitor.stop();
+  provider_notices->forward_to(nullptr);
   daemon.reset();
   if (const std::string problem = keys->missing_key_problem(); status != 0 && !problem.empty()) {
     parts.log_sink.write(grey::LogLevel::error, "greyd", problem);
@@ -164,7 +167,8 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
     return fail(exit_status_of(problem));
   };
   // Opening the directory writes to it, so the keys are checked first.
-  NodeEncryption encryption(config, composition.plugins, log_sink);
+  NoticeRelay provider_notices;
+  NodeEncryption encryption(config, composition.plugins, log_sink, &provider_notices);
   if (const KeyError problem = encryption.fetch_and_check()) return fail_for_key(problem);
   bool in_vain = false;
   const std::unique_ptr<DataDir> data_dir =
@@ -180,7 +184,7 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
   configure_allocator(config.runtime.memory_bytes);
   return run_daemon({config, composition.plugins, version, log_sink, *data_dir, *identity,
                      descriptors, check_plugins, give_back_memory, on_ready, config_file},
-                    keys);
+                    keys, &provider_notices);
 }
 
 int check_and_run(const CommandLine& command, const ConfigResult& loaded,

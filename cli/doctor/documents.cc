@@ -1,5 +1,6 @@
 #include "doctor/documents.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cmath>
 #include <set>
@@ -87,6 +88,11 @@ Documents fetch_documents(Api& api) {
     }
   }
   encryption::await_key_checks(api, kKeyCheckWait, &documents.encryption.body);
+  // The key checks have renewed what the providers report in the status.
+  const auto has_key = [](const auto& node) { return !field(node, "master_key").empty(); };
+  if (std::ranges::none_of(list_at(documents.encryption.body, "nodes"), has_key)) return documents;
+  static_assert(kDocumentSources.front().document == &Documents::status);
+  documents.status = fetch_document(api, kDocumentSources.front(), documents);
   return documents;
 }
 

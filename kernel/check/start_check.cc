@@ -5,13 +5,11 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 #include <map>
 #include <optional>
 
 #include "check/directory_check.h"
 #include "check/probe_process.h"
-#include "daemon/data_dir.h"
 #include "daemon/service_access.h"
 #include "plugin/composition.h"
 
@@ -42,17 +40,10 @@ void add_probe_result(const Config& config, const std::vector<PluginFile>& plugi
   }
 }
 
-std::optional<ProbeUser> service_user(const Config& config) {
+std::optional<ProbeUser> service_user() {
   const passwd* const entry = ::geteuid() == 0 ? ::getpwnam("grey") : nullptr;
   if (!entry) return std::nullopt;
-  ProbeUser user{entry->pw_name, entry->pw_uid, entry->pw_gid, entry->pw_dir};
-  // A file that a key command leaves in a new data directory would prevent the first start.
-  std::error_code ignored;
-  if (std::filesystem::equivalent(user.home, config.node.data_dir, ignored) &&
-      !std::filesystem::exists(user.home + "/" + kFormatName, ignored)) {
-    user.home = "/nonexistent";
-  }
-  return user;
+  return ProbeUser{entry->pw_name, entry->pw_uid, entry->pw_gid, entry->pw_dir};
 }
 
 // systemd reads the source of a credential as root, so the service needs no access to it.
@@ -95,7 +86,7 @@ std::map<std::string, std::vector<std::string>> key_provider_settings(const Conf
 
 StartCheck check_start(const Config& config, const std::vector<PluginFile>& plugins) {
   StartCheck check{directory_errors(config), service_access_warnings(config, plugins)};
-  const std::optional<ProbeUser> user = service_user(config);
+  const std::optional<ProbeUser> user = service_user();
   const ProbeResult result = user ? probe_as_service(config, plugins, *user, check.warnings.empty())
                                   : fork_probe(config, plugins, nullptr);
   add_probe_result(config, plugins, result, &check);

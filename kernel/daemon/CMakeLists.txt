@@ -13,6 +13,7 @@ add_library(greyd_daemon STATIC
   identity_file.cc
   node_identity.cc
   notice_board.cc
+  notice_relay.cc
   own_entry.cc
   plugin_config.cc
   plugin_host.cc
@@ -44,6 +45,7 @@ grey_add_test(daemon_test
     identity_file_test.cc
     node_identity_test.cc
     notice_board_test.cc
+    notice_relay_test.cc
     own_entry_test.cc
     plugin_config_test.cc
     plugins_json_test.cc

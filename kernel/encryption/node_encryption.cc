@@ -13,7 +13,7 @@
 namespace greyd {
 
 NodeEncryption::NodeEncryption(const Config& config, const std::vector<PluginFile>& plugins,
-                               LogSink& log_sink)
+                               LogSink& log_sink, grey::Notices* notices)
     : config_(config),
       provider_file_(find_key_provider(plugins)),
       config_values_(values_of(config)),
@@ -21,6 +21,7 @@ NodeEncryption::NodeEncryption(const Config& config, const std::vector<PluginFil
   services_.clock = &clock_;
   services_.random = &random_;
   services_.log_sink = &log_sink;
+  services_.notices = notices;
   services_.config = &config_values_;
   services_.interface_of = [](const char*) -> grey::Object* { return nullptr; };
 }

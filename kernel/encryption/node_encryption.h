@@ -18,8 +18,9 @@ namespace greyd {
 // other plugins, and must outlive them. Main thread.
 class NodeEncryption {
  public:
-  // All arguments are borrowed.
-  NodeEncryption(const Config& config, const std::vector<PluginFile>& plugins, LogSink& log_sink);
+  // All arguments are borrowed. The provider reports problems to `notices`, which may be null.
+  NodeEncryption(const Config& config, const std::vector<PluginFile>& plugins, LogSink& log_sink,
+                 grey::Notices* notices = nullptr);
   ~NodeEncryption();
   NodeEncryption(const NodeEncryption&) = delete;
   NodeEncryption& operator=(const NodeEncryption&) = delete;

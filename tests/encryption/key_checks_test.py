@@ -33,7 +33,6 @@ class KeyChecks(EncryptionTest):
         cluster = self.start(1)
         node, = cluster.nodes
         cluster.write()
-        cluster.key_file.chmod(0o644)
         cluster.set_keys(new_key())
         self.assert_reported_until_rotation("no longer returns")
         cluster.key_file.unlink()
@@ -41,7 +40,6 @@ class KeyChecks(EncryptionTest):
         for path in Path(node.data_dir).glob("keyring*"):
             path.unlink()
         self.assert_reported_until_rotation("keyring is missing")
-        self.assertEqual(node.log().count("master.key is world-readable"), 1)
         cluster.restart(node)
         self.assert_intact()
 

@@ -136,7 +136,8 @@ class Operations(EncryptionTest):
 
     def test_doctor_warns_about_plaintext_links_and_backups(self):
         cluster = self.start(3)
-        self.assertEqual(cluster.findings(), {"encryption.peer_links": "warning"})
+        self.assertEqual(cluster.findings(),
+                         {"encryption.peer_links": "warning", "encryption.key_beside_data": "advice"})
         cluster.greyctl("backup", "run", "--to", "./secret", "--encryption-key-file", str(cluster.key_file))
         self.assertNotIn("encryption.backups", cluster.findings())
         cluster.greyctl("backup", "run", "--to", "./plain")

@@ -163,6 +163,7 @@ class VaultPage(unittest.TestCase):
         self.node.check("rm -r /var/lib/grey.old /var/backups/grey/*.snap && systemctl start greyd")
         self.await_recovery()
         self.type_blocks([PAGE[0], *restore])
+        self.fails("greyctl doctor", "/var/lib/grey/.vault-token .* inside the data directory")
         self.node.check(f"set -e; mv /etc/grey/grey.yaml.new /etc/grey/grey.yaml; {FORGET_STARTS}; "
                         "systemctl restart greyd; rm -r /var/lib/grey/.vault-token /var/lib/grey/.cache")
         self.await_recovery()
