@@ -64,6 +64,7 @@ class Invocation {
 
   int run() {
     try {
+      read_error_stream();
       arguments_ = parse_arguments(all_commands(), words_);
       return arguments_.version || arguments_.help || !arguments_.command ? explain() : execute();
     } catch (const Failure& failure) {
@@ -74,6 +75,16 @@ class Invocation {
   }
 
  private:
+  // Release 0.3.0 left standard output empty after a failure, and scripts rely on that.
+  void read_error_stream() {
+    const char* text = environment_.variable("GREY_JSON_ERRORS");
+    const std::string_view stream = text == nullptr ? "" : text;
+    if (stream.empty() || stream == "stdout") return;
+    sends_json_errors_to_stderr_ = true;
+    if (stream == "stderr" || !wants_json_) return;
+    throw Failure(kUsage, "GREY_JSON_ERRORS must be stdout or stderr");
+  }
+
   int explain() const {
     std::ostream& out = environment_.out;
     if (arguments_.version && wants_json_) {
@@ -121,8 +132,10 @@ class Invocation {
   int report(const Failure& failure) {
     const std::string message = failure_message(failure, arguments_);
     if (wants_json_ && !json_) json_.emplace(environment_.out, nullptr);
-    if (json_) json_->finish({{"error", error_json(failure, message)}});
+    const boost::json::object fields{{"error", error_json(failure, message)}};
+    if (json_) json_->finish(sends_json_errors_to_stderr_ ? boost::json::object() : fields);
     environment_.out.flush();
+    if (json_ && sends_json_errors_to_stderr_) JsonOutput(environment_.err, nullptr).finish(fields);
     environment_.err << "greyctl: " << message << '\n';
     return failure.exit_code();
   }
@@ -130,6 +143,7 @@ class Invocation {
   const std::vector<std::string>& words_;
   const Environment& environment_;
   bool wants_json_;
+  bool sends_json_errors_to_stderr_ = false;
   Arguments arguments_;
   std::optional<JsonOutput> json_;
 };

@@ -557,6 +557,16 @@ class ReachabilityTest(NodeTest):
         self.node.answers["GET", "/v1/kv/k"] = (200, {"ETag": '"\xff"'}, b"value")
         json.loads(self.run_ok("kv", "get", "k", "-o", "json").decode())
 
+    def test_json_errors_can_stay_off_standard_output(self):
+        self.node.answers["GET", "/v1/kv/k"] = error(404, "not_found", "no such key")
+        for words, code in ((("kv", "get", "k"), "not_found"), (("kv", "typo"), "usage")):
+            result = run(*words, "-o", "json", "--endpoint", self.node.url, env={"GREY_JSON_ERRORS": "stderr"})
+            document, message = result.stderr.decode().split("\n", 1)
+            self.assertEqual((result.stdout, json.loads(document)["error"]["code"]), (b"", code))
+            self.assertTrue(message.startswith("greyctl: "))
+        result = run("--version", "-o", "json", env={"GREY_JSON_ERRORS": "null"})
+        self.assertEqual((result.returncode, result.stdout), (2, b""))
+
     def test_early_refusal_of_a_large_body_is_heard(self):
         self.node.answers["PUT", "/v1/kv/k"] = error(413, "too_large", "at most 8 MiB")
         message = self.run_failing(1, "kv", "put", "k", "-", stdin=b"x" * (9 << 20))

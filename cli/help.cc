@@ -90,7 +90,8 @@ const std::vector<Flag>& common_flags() {
        .help = "timeout per endpoint, such as 500ms (default: 5s)"},
       {.name = "format",
        .value = "FORMAT",
-       .help = "table (default), or json for results and errors",
+       .help = "table (default), or json for results and errors; with\n"
+               "GREY_JSON_ERRORS=stderr, errors stay off standard output",
        .letter = 'o'},
       {.name = "help", .value = "", .help = "print this help", .letter = 'h'},
       {.name = "version", .value = "", .help = "print the version"},
