@@ -33,7 +33,10 @@ std::shared_ptr<ObjectStore> open_store(const Context& context, const std::strin
   const ServerEncryption encryption = server_encryption(context);
   if (location.starts_with("s3://")) {
     const auto variable = [&context](const char* name) { return context.variable(name); };
-    return std::make_shared<S3Store>(parse_s3_url(location), encryption, variable, stop);
+    const auto warn = [&context](const std::string& text) {
+      context.err() << "greyctl: warning: " + text + '\n';
+    };
+    return std::make_shared<S3Store>(parse_s3_url(location), encryption, variable, stop, warn);
   }
   // A mistyped URL must not become a local directory.
   const std::string usage = "specify --" + flag + " DIRECTORY or --" + flag +

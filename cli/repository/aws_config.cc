@@ -12,6 +12,11 @@
 namespace greyctl::backups {
 namespace {
 
+constexpr char kCredentialsVariable[] = "AWS_SHARED_CREDENTIALS_FILE";
+constexpr char kCredentialsPath[] = "~/.aws/credentials";
+constexpr char kConfigVariable[] = "AWS_CONFIG_FILE";
+constexpr char kConfigPath[] = "~/.aws/config";
+
 // `[ profile  "a b" ]` becomes `profile a b`.
 std::string aws_section_name(std::string_view line) {
   const std::string_view name = visible_part(line.substr(1, line.find(']') - 1));
@@ -64,8 +69,8 @@ std::optional<AwsProfile> parse_aws_section(std::string_view text, std::string_v
 
 AwsConfig::AwsConfig(EnvironmentLookup lookup)
     : lookup_(std::move(lookup)),
-      credentials_(read("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials")),
-      config_(read("AWS_CONFIG_FILE", "~/.aws/config")) {}
+      credentials_(read(kCredentialsVariable, kCredentialsPath)),
+      config_(read(kConfigVariable, kConfigPath)) {}
 
 std::string AwsConfig::variable(std::initializer_list<const char*> names,
                                 const std::string& fallback) const {
@@ -82,10 +87,24 @@ std::string AwsConfig::expand_home(const std::string& path) const {
   return path.starts_with("~/") ? variable({"HOME"}, "~") + path.substr(1) : path;
 }
 
+std::string AwsConfig::path_of(const char* path_variable, const char* usual_path) const {
+  return expand_home(variable({path_variable}, usual_path));
+}
+
+std::string AwsConfig::files_of(const std::string& name) const {
+  std::string files;
+  if (parse_aws_section(credentials_, name))
+    files = path_of(kCredentialsVariable, kCredentialsPath);
+  if (parse_aws_section(config_, "profile " + name) || parse_aws_section(config_, name)) {
+    files += (files.empty() ? "" : " and ") + path_of(kConfigVariable, kConfigPath);
+  }
+  return escape_for_display(files);
+}
+
 std::string AwsConfig::read(const char* path_variable, const char* usual_path) const {
   const std::string named = variable({path_variable});
   if (named.empty() && variable({"HOME"}).empty()) return "";
-  const std::string path = expand_home(named.empty() ? usual_path : named);
+  const std::string path = path_of(path_variable, usual_path);
   FileText file = read_file(path, size_t{256} << 10);
   // A service may have a home directory that it cannot enter.
   if (file.error.empty() || file.is_missing || (file.is_forbidden && named.empty())) {

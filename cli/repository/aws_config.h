@@ -31,8 +31,11 @@ class AwsConfig {
   std::string profile_name() const;
   // Only the default profile may be absent.
   AwsProfile profile(const std::string& name) const;
+  // The paths of the files that have the profile, for messages.
+  std::string files_of(const std::string& name) const;
 
  private:
+  std::string path_of(const char* path_variable, const char* usual_path) const;
   std::string read(const char* path_variable, const char* usual_path) const;
 
   const EnvironmentLookup lookup_;

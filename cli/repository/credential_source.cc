@@ -136,6 +136,73 @@ MaybeSource profile_source(const AwsConfig& config, const std::string& name, int
   return source;
 }
 
+MaybeSource direct_environment_keys(const AwsConfig& config) {
+  AwsProfile profile = config.profile(config.profile_name());
+  const bool keys_are_for_role =
+      profile.contains("role_arn") && profile["credential_source"] == "Environment";
+  return keys_are_for_role ? std::nullopt : environment_keys(config);
+}
+
+MaybeSource selected_profile_source(const AwsConfig& config) {
+  return profile_source(config, config.profile_name(), 0);
+}
+
+struct SourceKind {
+  std::string_view name;  // In GREY_S3_CREDENTIALS.
+  MaybeSource (*find)(const AwsConfig& config);
+  const char* description;  // Null for the profile, whose description depends on the files.
+  const char* requirement;
+};
+
+// In the order of precedence.
+constexpr SourceKind kSourceKinds[] = {
+    {"environment", direct_environment_keys, "AWS_ACCESS_KEY_ID",
+     "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"},
+    {"profile", selected_profile_source, nullptr,
+     "a profile with keys, a role_arn or a credential_process"},
+    {"web-identity", environment_web_identity, "the web identity in AWS_WEB_IDENTITY_TOKEN_FILE",
+     "AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN"},
+    {"container", container_source, "the container's credential endpoint",
+     "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or AWS_CONTAINER_CREDENTIALS_FULL_URI"}};
+
+MaybeSource described_source(const AwsConfig& config, const SourceKind& kind) {
+  MaybeSource source = kind.find(config);
+  if (!source) return source;
+  const std::string name = config.profile_name();
+  source->description = kind.description != nullptr ? kind.description
+                                                    : "the profile '" + escape_for_display(name) +
+                                                          "' in " + config.files_of(name);
+  return source;
+}
+
+CredentialSource chosen_source(const AwsConfig& config, const std::string& name) {
+  const SourceKind* kind = std::ranges::find(kSourceKinds, name, &SourceKind::name);
+  if (kind == std::end(kSourceKinds)) {
+    throw Failure(kUsage, "GREY_S3_CREDENTIALS is '" + escape_for_display(name) +
+                              "', but must be environment, profile, web-identity or container");
+  }
+  if (MaybeSource source = described_source(config, *kind)) return *source;
+  throw Failure(
+      kUsage, "no S3 credentials: GREY_S3_CREDENTIALS=" + name + " requires " + kind->requirement);
+}
+
+// A platform gives these to a workload on purpose, whereas a key is easily left in an image.
+std::string override_warning(const AwsConfig& config, const CredentialSource& used) {
+  using Kind = CredentialSource::Kind;
+  if (used.kind == Kind::web_identity || used.kind == Kind::container) return "";
+  const bool has_web_identity = !config.variable({"AWS_WEB_IDENTITY_TOKEN_FILE"}).empty();
+  const bool has_container = !config
+                                  .variable({"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
+                                             "AWS_CONTAINER_CREDENTIALS_FULL_URI"})
+                                  .empty();
+  if (!has_web_identity && !has_container) return "";
+  const SourceKind& ignored = *std::ranges::find(
+      kSourceKinds, has_web_identity ? "web-identity" : "container", &SourceKind::name);
+  return "the S3 credentials come from " + used.description + ", and not from " +
+         ignored.description + "; to choose, set GREY_S3_CREDENTIALS, for example to " +
+         std::string(ignored.name);
+}
+
 }  // namespace
 
 bool AwsCredentials::is_usable() const {
@@ -145,19 +212,19 @@ bool AwsCredentials::is_usable() const {
 }
 
 CredentialSource find_credential_source(const AwsConfig& config) {
-  const std::string name = config.profile_name();
-  AwsProfile profile = config.profile(name);
-  const bool keys_are_for_role =
-      profile.contains("role_arn") && profile["credential_source"] == "Environment";
-  MaybeSource source = keys_are_for_role ? std::nullopt : environment_keys(config);
-  if (!source) source = profile_source(config, name, 0);
-  if (!source) source = environment_web_identity(config);
-  if (!source) source = container_source(config);
-  if (source) return *source;
+  if (const std::string name = config.variable({"GREY_S3_CREDENTIALS"}); !name.empty()) {
+    return chosen_source(config, name);
+  }
+  for (const SourceKind& kind : kSourceKinds) {
+    MaybeSource source = described_source(config, kind);
+    if (!source) continue;
+    source->warning = override_warning(config, *source);
+    return *source;
+  }
   throw Failure(kUsage,
                 "no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, provide a web "
                 "identity or container credentials, or give the profile '" +
-                    escape_for_display(name) +
+                    escape_for_display(config.profile_name()) +
                     "' in ~/.aws keys, a role_arn or a credential_process. Instance metadata is "
                     "not supported");
 }

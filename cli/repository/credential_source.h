@@ -41,12 +41,15 @@ struct CredentialSource {
   std::string token_file = {};  // For that endpoint, or of a web identity.
   // Each is assumed with the credentials before it. A web identity assumes the first.
   std::vector<AwsRole> roles = {};
+  std::string description = {};  // For messages, such as "the container's endpoint".
+  std::string warning = {};      // Empty, or names a configured source that it overrides.
 
   bool is_static() const { return kind == Kind::keys && roles.empty(); }
   bool operator==(const CredentialSource&) const = default;
 };
 
-// Makes no request. Throws Failure(kUsage) if there is no usable source.
+// Takes the first source that is configured, or the one that GREY_S3_CREDENTIALS names. Makes no
+// request. Throws Failure(kUsage) if there is no usable source.
 CredentialSource find_credential_source(const AwsConfig& config);
 
 }  // namespace greyctl::backups

@@ -80,11 +80,12 @@ bool is_s3_success(const std::string& method, const WebResponse& response) {
 }  // namespace
 
 S3Store::S3Store(S3Location location, ServerEncryption encryption, EnvironmentLookup variable,
-                 std::stop_token stop)
+                 std::stop_token stop, Warn warn)
     : location_(std::move(location)),
       encryption_(std::move(encryption)),
       variable_(std::move(variable)),
-      stop_(std::move(stop)) {}
+      stop_(std::move(stop)),
+      warn_(std::move(warn)) {}
 
 std::string S3Store::location() const {
   std::string url = "s3://" + location_.bucket + "/" + location_.prefix;
@@ -172,9 +173,12 @@ std::optional<std::string> S3Store::send(const Request& request, const char* act
     const bool may_pass = response.status == 0 ? !response.is_permanent
                                                : is_success || is_retryable(response.status, error);
     if (!may_pass || attempts >= settings.max_attempts) {
-      const std::string message = std::string("cannot ") + action + " " +
-                                  escape_for_display(location() + "/" + name) + ": " +
-                                  s3_problem(request.method, response, error);
+      std::string message = std::string("cannot ") + action + " " +
+                            escape_for_display(location() + "/" + name) + ": " +
+                            s3_problem(request.method, response, error);
+      if (response.status == 403 || rejects_credentials(error)) {
+        message += " (the credentials come from " + settings.credentials.description + ")";
+      }
       if (error.code == "InvalidObjectState") throw UnreadableObject(message);
       throw Failure(kFailed, message);
     }
@@ -193,6 +197,8 @@ S3Store::Access S3Store::load_access() {
         throw Failure(
             kFailed, "the AWS profile has lost its endpoint_url; restart greyctl to use Amazon S3");
       }
+      const std::string& warning = access.settings.credentials.warning;
+      if (warn_ && !warning.empty() && !has_warned_.exchange(true)) warn_(warning);
       max_attempts_ = access.settings.max_attempts;
       access.credentials = credentials_.get(access.settings, stop_);
       had_access_ = true;

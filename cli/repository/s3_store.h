@@ -3,6 +3,7 @@
 #define GREY_CLI_REPOSITORY_S3_STORE_H_
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <stop_token>
@@ -23,8 +24,11 @@ struct ServerEncryption {
 // Reads its settings for each request, so credentials can rotate. Retries with backoff.
 class S3Store final : public ObjectStore {
  public:
+  using Warn = std::function<void(const std::string&)>;
+
+  // Calls `warn` at most once, during a request, if one source of credentials overrides another.
   S3Store(S3Location location, ServerEncryption encryption, EnvironmentLookup variable,
-          std::stop_token stop);
+          std::stop_token stop, Warn warn = {});
 
   std::string location() const override;
   void put(const std::string& name, std::string_view bytes) override;
@@ -59,7 +63,9 @@ class S3Store final : public ObjectStore {
   const ServerEncryption encryption_;
   const EnvironmentLookup variable_;
   const std::stop_token stop_;
+  const Warn warn_;
   CredentialCache credentials_;
+  std::atomic<bool> has_warned_ = false;
   std::atomic<int> max_attempts_ = 0;  // Of the settings that were read last.
   std::atomic<bool> had_access_ = false;
   std::atomic<bool> had_endpoint_ = false;

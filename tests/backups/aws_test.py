@@ -75,6 +75,19 @@ class AwsTest(BackupTest):
         self.assertEqual(self.aws.issued[-1]["WebIdentityToken"], "second")
         self.assertNotIn("failed", agent.output())
 
+    def test_a_key_file_beats_a_web_identity_with_a_warning_unless_a_source_is_chosen(self):
+        self.environment.update(AWS_ROLE_ARN=ROLE, AWS_WEB_IDENTITY_TOKEN_FILE=str(self.token))
+        self.config.write_text("[default]\naws_access_key_id = OLD\naws_secret_access_key = old\n")
+        warning, error = self.read("list", status=1).stderr.splitlines()
+        self.assertRegex(warning, f"warning: .*{self.config}.*web identity.*GREY_S3_CREDENTIALS")
+        self.assertIn(f"the profile 'default' in {self.config}", error)
+        self.assertEqual(self.aws.issued, [])
+        self.assertIn("requires AWS_CONTAINER", self.read("list", status=2, GREY_S3_CREDENTIALS="container").stderr)
+        self.assertIn("must be environment", self.read("list", status=2, GREY_S3_CREDENTIALS="imds").stderr)
+        self.environment.update(GREY_S3_CREDENTIALS="web-identity")
+        self.assertNotIn("GREY_S3_CREDENTIALS", self.back_up().stderr)
+        self.assertEqual(len(self.aws.issued), 1)
+
     def test_errors_quote_no_token(self):
         self.environment.update(AWS_ROLE_ARN=ROLE, AWS_WEB_IDENTITY_TOKEN_FILE=str(self.token))
         for method, token in (("POST", b"first+token"), ("GET", b"token+temporary-1=")):
