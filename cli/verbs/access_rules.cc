@@ -275,9 +275,10 @@ Command access_grant_command() {
       .details =
           "Adds to the roles that the identity already has. cert:NAME is a client whose TLS\n"
           "certificate has that name; cert:*.example.com matches any name below that\n"
-          "domain. user:NAME and group:NAME come from an authenticator plugin, such as jwt,\n"
-          "and are case-sensitive. plugin:NAME is an extension. anonymous is a client\n"
-          "without credentials.",
+          "domain. cert:NAME ignores the common name of a certificate that has DNS names;\n"
+          "cn:NAME matches the common name, as etcd does. user:NAME and group:NAME come from\n"
+          "an authenticator plugin, such as jwt. These three are case-sensitive. plugin:NAME\n"
+          "is an extension. anonymous is a client without credentials.",
       .flags = {{.name = "role",
                  .value = "ROLE",
                  .help = "role to grant; required, repeatable",
@@ -286,6 +287,8 @@ Command access_grant_command() {
                     "authorize a client certificate"},
                    {"greyctl access grant 'cert:*.example.com' --role reader",
                     "authorize every name below a domain"},
+                   {"greyctl access grant cn:kube-apiserver --role k8s",
+                    "authorize a certificate by its common name"},
                    {"greyctl access grant group:operators --role admin",
                     "authorize a group of the identity provider"},
                    {"greyctl access grant plugin:my_feed --role reader", "authorize an extension"},

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include "grey/certificate_subject.h"
 #include "grey/glue/string_buffer.h"
 #include "grey/host_extras.h"
 #include "grey/host_load.h"
@@ -39,7 +40,14 @@ Status ended() {
 
 class SecureStream::ShownCertificate final : public Implements<PeerCertificate> {
  public:
-  explicit ShownCertificate(credentials::CertificateInfo info) : info_(std::move(info)) {}
+  explicit ShownCertificate(credentials::CertificateInfo info)
+      : info_(std::move(info)), subject_(Ref<Subject>::adopt(new Subject(info_.common_name))) {}
+  Object* query(const char* interface_id) noexcept override {
+    if (std::strcmp(interface_id, CertificateSubject::kInterfaceId) == 0) {
+      return subject_->query(interface_id);
+    }
+    return Implements<PeerCertificate>::query(interface_id);
+  }
   uint32_t name_count() noexcept override { return static_cast<uint32_t>(info_.names.size()); }
   const char* name(uint32_t index) noexcept override {
     return index < info_.names.size() ? info_.names[index].c_str() : nullptr;
@@ -49,7 +57,14 @@ class SecureStream::ShownCertificate final : public Implements<PeerCertificate> 
   const uint8_t* fingerprint() noexcept override { return info_.fingerprint.data(); }
 
  private:
+  struct Subject final : Implements<CertificateSubject> {
+    explicit Subject(std::string given) : name(std::move(given)) {}
+    const char* common_name() noexcept override { return name.c_str(); }
+    const std::string name;
+  };
+
   const credentials::CertificateInfo info_;
+  const Ref<Subject> subject_;
 };
 
 SecureStream::SecureStream(Ref<Stream> raw, const PortRules& rules, HandshakeQueue* handshakes)

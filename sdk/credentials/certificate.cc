@@ -43,6 +43,21 @@ std::string common_name(const X509* certificate) {
   return plain_name(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)));
 }
 
+// Programs disagree about which of several common names counts, so none does.
+std::string exact_common_name(const X509* certificate) {
+  const X509_NAME* subject = X509_get_subject_name(certificate);
+  const int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  if (index < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, index) >= 0) return "";
+  unsigned char* text = nullptr;
+  const int size =
+      ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)));
+  if (size < 0) return "";
+  std::string name(reinterpret_cast<const char*>(text), static_cast<size_t>(size));
+  OPENSSL_free(text);
+  if (name.find('\0') != std::string::npos) name.clear();
+  return name;
+}
+
 std::vector<std::string> names_of(const X509* certificate) {
   std::vector<std::string> names;
   bool has_dns = false;
@@ -88,6 +103,7 @@ std::string fingerprint_text(const CertificateInfo& info) {
 CertificateInfo describe_certificate(X509* certificate) {
   CertificateInfo info;
   info.names = names_of(certificate);
+  info.common_name = exact_common_name(certificate);
   info.subject = distinguished_name(X509_get_subject_name(certificate));
   info.issuer = distinguished_name(X509_get_issuer_name(certificate));
   info.begins_ms = time_ms(X509_get0_notBefore(certificate));

@@ -61,12 +61,13 @@ class Certificates:
         openssl(directory, "req", "-x509", *self.NEW_KEY, "-keyout", "ca.key", "-out", "ca.crt", "-subj", "/CN=CA",
                 "-addext", "keyUsage=keyCertSign")
 
-    def issue(self, name: str, host: str | None = None) -> tuple[str, str]:
+    def issue(self, name: str, host: str | None = None, common_name: str | None = None) -> tuple[str, str]:
         """Returns the certificate's file and the key's."""
         files = str(self.directory / f"{name}.crt"), str(self.directory / f"{name}.key")
         if not os.path.exists(files[0]):
             openssl(self.directory, "req", "-x509", *self.NEW_KEY, "-keyout", files[1], "-out", files[0],
-                    "-CA", "ca.crt", "-CAkey", "ca.key", "-subj", f"/CN={name}", "-addext", "basicConstraints=CA:FALSE",
+                    "-CA", "ca.crt", "-CAkey", "ca.key", "-subj", f"/CN={common_name or name}",
+                    "-addext", "basicConstraints=CA:FALSE",
                     "-addext", f"subjectAltName=DNS:{name}" + (f",IP:{host}" if host else ""))
         return files
 

@@ -98,7 +98,10 @@ class Secured(EtcdctlTest):
         self.assertIn("user name is empty", self.etcdctl("get", "app/a", succeeds=False))
         self.assertIn("authentication failed", self.etcdctl("--user=till:wrong", "get", "app/a", succeeds=False))
         self.assertRegex(self.etcdctl(f"--user=till:{secret}", "auth", "status"), r"Status: true\nAuthRevision: [2-9]")
-        for identity in (("--cert", certificate, "--key", key), (f"--user=till:{secret}",)):
+        by_common_name = "--cert={} --key={}".format(*certificates.issue("host-1", common_name="Shop API")).split()
+        self.assertIn("permission denied", self.etcdctl(*by_common_name, "get", "app/a", succeeds=False))
+        cluster.greyctl("access", "grant", "cn:Shop API", "--role", "app")
+        for identity in (("--cert", certificate, "--key", key), by_common_name, (f"--user=till:{secret}",)):
             lease = self.etcdctl(*identity, "lease", "grant", "600").split()[1]
             self.etcdctl(*identity, "put", "app/a", "1", f"--lease={lease}")
             self.assertEqual(self.etcdctl(*identity, "get", "app/", "--prefix"), "app/a\n1\n")

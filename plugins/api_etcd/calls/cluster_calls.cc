@@ -177,6 +177,8 @@ class AuthenticateCall final : public ClusterCall {
     // A valid token is accepted before access control is enforced, so that clients can prepare.
     if (!is_known && caller->mode() != KvAccessMode::enforced)
       return finish(etcd_error(GrpcCode::failed_precondition, "authentication is not enabled"));
+    if (denial && denial->message == kTokenNeedsTls)
+      return finish(status_of(denial->code, denial->message.c_str()));
     if (denial || !has_name)
       return finish(invalid_request("authentication failed, invalid user ID or password"));
     prepare_response(Quorum::preferred, 0, [this](const KvKeyspaceReport& report) {

@@ -1,5 +1,8 @@
 #include "calls/rpc_status.h"
 
+#include <string_view>
+
+#include "grey/common/client_identity.h"
 #include "grey/kv_access.h"
 #include "grey/kv_versioned.h"
 #include "grey/kv_watch.h"
@@ -49,6 +52,10 @@ RpcStatus status_of(KvCode code, const char* message, bool has_token) {
     case kKvForbidden:
       return etcd_error(GrpcCode::permission_denied, "permission denied");
     case kKvUnauthenticated:
+      // After etcd's error, a client would only sign in again.
+      if (std::string_view(message) == kTokenNeedsTls) {
+        return {GrpcCode::failed_precondition, message};
+      }
       return has_token ? etcd_error(GrpcCode::unauthenticated, "invalid auth token")
                        : invalid_request("user name is empty");
     default:

@@ -206,8 +206,8 @@ EditResult AccessAdmin::edit(Change* change, const Presented& client, ControlSta
   try {
     if (change->grants_to_external && state->cluster.level < kExternalIdentityLevel) {
       throw EditError{501,
-                      "grants to users, groups and plugins require feature level 6; upgrade all "
-                      "nodes, then run greyctl cluster finalize"};
+                      "grants to users, groups, plugins and common names require feature level 6; "
+                      "upgrade all nodes, then run greyctl cluster finalize"};
     }
     const std::shared_ptr<const Policy> local = active_->get();
     const AccessRules before = stored_rules(*state, local->rules());

@@ -8,6 +8,7 @@
 #include "access/caller_batching.h"
 #include "access/key_requests.h"
 #include "access/secrets.h"
+#include "grey/certificate_subject.h"
 #include "grey/glue/address.h"
 #include "grey/kv_sign_in.h"
 
@@ -36,6 +37,12 @@ Presented read_credentials(const KvCredentials& credentials) {
   for (uint32_t i = 0; certificate && i < certificate->name_count(); ++i) {
     std::string& name = presented.certificate_names.emplace_back(certificate->name(i));
     for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  }
+  if (certificate) {
+    const auto subject = query_interface<CertificateSubject>(certificate);
+    if (subject && is_external_name(subject->common_name())) {
+      presented.common_name = subject->common_name();
+    }
   }
   return presented;
 }

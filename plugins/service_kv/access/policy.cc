@@ -99,8 +99,11 @@ Principal Policy::authenticate(const Presented& presented, uint64_t now_ms) cons
     identify_user(presented.verdict, now_ms, &principal);
   } else if (presented.token) {
     identify_token(presented, now_ms, &principal);
-  } else if (!presented.certificate_names.empty()) {
-    identify_certificate(presented.certificate_names, &principal);
+  } else {
+    if (!presented.certificate_names.empty()) {
+      identify_certificate(presented.certificate_names, &principal);
+    }
+    if (!presented.common_name.empty()) identify_common_name(presented.common_name, &principal);
   }
   if (principal.rejection) return principal;
   // Every client could drop its credentials, so it also has the roles of `anonymous`. Their rate
@@ -159,9 +162,7 @@ void Policy::identify_token(const Presented& presented, uint64_t now_ms, Princip
   out->identity = kUnknownIdentity;
   // Checked first, so that a plaintext connection cannot be used to test secrets.
   if (!accepts_tokens(presented)) {
-    out->rejection =
-        "tokens are accepted only over TLS or from the node itself; enable TLS, or run greyctl "
-        "access enable --allow-plaintext";
+    out->rejection = kTokenNeedsTls;
     return;
   }
   if (presented.local && presented.token == operators_.local_token) {
@@ -210,6 +211,14 @@ void Policy::identify_certificate(const std::vector<std::string>& names, Princip
   for (const credentials::NodeNames& node : operators_.nodes) {
     if (credentials::stands_for(names, node, operators_.peer_names)) out->roles.emplace(kAdminRole);
   }
+}
+
+// A client that has rights by its other names keeps its identity, and thereby its leases.
+void Policy::identify_common_name(const std::string& name, Principal* out) const {
+  const std::string identity = std::string(kCommonNamePrefix) + name;
+  if (!rules_.grants.contains(identity)) return;
+  if (out->roles.empty()) out->identity = identity;
+  add_granted_roles(identity, out);
 }
 
 }  // namespace grey::kv

@@ -25,7 +25,8 @@ struct Presented {
   bool local = false;  // the client runs on this machine
   // Applies if the token is not Grey's. Null if no authenticator is configured.
   VerdictPtr verdict = nullptr;
-  std::string extension = {};  // its name, if the client is one
+  std::string extension = {};    // its name, if the client is one
+  std::string common_name = {};  // of its certificate
 };
 
 struct Principal {
@@ -75,6 +76,7 @@ class Policy {
   void identify_user(const VerdictPtr& verdict, uint64_t now_ms, Principal* out) const;
   void identify_token(const Presented& presented, uint64_t now_ms, Principal* out) const;
   void identify_certificate(const std::vector<std::string>& names, Principal* out) const;
+  void identify_common_name(const std::string& name, Principal* out) const;
 
   const AccessRules rules_;
   const Operators operators_;

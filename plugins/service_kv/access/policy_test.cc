@@ -52,6 +52,19 @@ class PolicyTest : public ::testing::Test {
       sha256("local"), {{"node-1", "a.example.com"}}, {"{host}", "{id}.*", "{wildcard}"}};
 };
 
+TEST_F(PolicyTest, OnlyACommonNameGrantMatchesTheCommonName) {
+  Presented client{std::nullopt, "", {"web.example.com"}, "", true, false};
+  client.common_name = "Shop";
+  ASSERT_EQ(edit("grants/add", R"({"identity":"cert:shop","roles":["app"]})"), 200U);
+  ASSERT_EQ(edit("grants/add", R"({"identity":"cn:shop","roles":["app"]})"), 200U);
+  EXPECT_FALSE(sign_in(client).may(KvPermission::read_key, "a/1"));
+  ASSERT_EQ(edit("grants/add", R"({"identity":"cn:Shop","roles":["app"]})"), 200U);
+  EXPECT_TRUE(sign_in(client).may(KvPermission::read_key, "a/1"));
+  EXPECT_EQ(sign_in(client).identity, "cn:Shop");
+  ASSERT_EQ(edit("grants/add", R"({"identity":"cert:web.example.com","roles":["app"]})"), 200U);
+  EXPECT_EQ(sign_in(client).identity, "cert:web.example.com");
+}
+
 TEST_F(PolicyTest, ATokenHasItsRolesUntilItExpires) {
   const Principal app = sign_in(token("app"), 1999);
   EXPECT_EQ(app.identity, "token:app");

@@ -58,8 +58,8 @@ std::string checked_identity(std::string identity) {
   if (name.empty() || name.size() > kMaxCertificateNameBytes ||
       std::any_of(name.begin(), name.end(), is_invalid)) {
     reject("invalid identity " + shown(identity) +
-           ": use anonymous, cert:NAME, cert:*.DOMAIN, user:NAME, group:NAME or plugin:NAME; a "
-           "token gets its roles when it is created");
+           ": use anonymous, cert:NAME, cert:*.DOMAIN, cn:NAME, user:NAME, group:NAME or "
+           "plugin:NAME; a token gets its roles when it is created");
   }
   for (char& c : identity) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   return identity;

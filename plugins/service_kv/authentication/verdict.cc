@@ -37,7 +37,7 @@ size_t Verdict::memory_bytes() const {
 
 bool is_external_identity(std::string_view identity) {
   return identity.starts_with(kUserPrefix) || identity.starts_with(kGroupPrefix) ||
-         identity.starts_with(kPluginPrefix);
+         identity.starts_with(kPluginPrefix) || identity.starts_with(kCommonNamePrefix);
 }
 
 bool is_external_name(std::string_view name) {

@@ -16,6 +16,7 @@ inline constexpr uint32_t kExternalIdentityLevel = 6;  // the feature level of t
 inline constexpr std::string_view kUserPrefix = "user:";
 inline constexpr std::string_view kGroupPrefix = "group:";
 inline constexpr std::string_view kPluginPrefix = "plugin:";
+inline constexpr std::string_view kCommonNamePrefix = "cn:";
 
 // How long a result is used before the token is verified again.
 inline constexpr uint64_t kAcceptedTokenCacheMs = 60'000;

@@ -15,6 +15,11 @@ namespace grey {
 // KvCaller::identity() of a client with invalid credentials.
 inline constexpr char kUnknownIdentity[] = "unknown";
 
+// The message of a denial that says nothing about the token itself.
+inline constexpr char kTokenNeedsTls[] =
+    "tokens are accepted only over TLS or from the node itself; enable TLS, or run greyctl access "
+    "enable --allow-plaintext";
+
 inline constexpr auto kUnauthenticated = static_cast<KvCode>(kKvUnauthenticated);
 inline constexpr auto kForbidden = static_cast<KvCode>(kKvForbidden);
 

@@ -25,6 +25,7 @@ struct CertificateInfo {
   // Its DNS and IP names; without a DNS name, its common name, too. Lower case, addresses in their
   // usual form.
   std::vector<std::string> names;
+  std::string common_name;  // as in grey/certificate_subject.h
   std::string subject;  // "CN=node-1.grey.internal, O=Grey"
   std::string issuer;
   uint64_t begins_ms = 0;  // since 1970; 0: before
