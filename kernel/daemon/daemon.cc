@@ -290,6 +290,8 @@ bool Daemon::load_plugin_at(size_t index, std::string* error) {
   links.silence_ns = silence_ns(parts_.config);
   const auto memory_bytes = static_cast<uint64_t>(parts_.config.runtime.memory_bytes);
   links.max_queued_bytes = std::clamp<uint64_t>(memory_bytes / 8, 16 << 20, links.max_queued_bytes);
+  const bool encrypts = !parts_.config.security.encryption.key_provider.empty();
+  links.encryption = encrypts ? grey::kPeerEncryptionOn : grey::kPeerEncryptionOff;
   links.peer_names = parts_.config.security.tls.peer_names;
   for (const Endpoint& peer : parts_.config.cluster.bootstrap_peers) {
     links.known_hosts.push_back(peer.host);

@@ -138,6 +138,7 @@ std::string encode_hello(const Hello& hello) {
   writer.text(hello.refusal.text);
   writer.raw({hello.token.data(), hello.token.size()});
   writer.text(hello.info.zone);
+  if (hello.info.encryption != 0) writer.number(static_cast<uint8_t>(hello.info.encryption));
   return bytes;
 }
 
@@ -165,6 +166,7 @@ bool decode_hello(grey::ByteView bytes, Hello* hello) {
   if (!reader.ok()) return false;
   // The first builds end here.
   if (reader.remaining() != 0) copy_text(info.zone, sizeof(info.zone), reader.text());
+  if (reader.remaining() != 0) info.encryption = reader.number<uint8_t>();
   if (!reader.ok()) return false;
   std::memcpy(info.instance_uuid, uuid.data, 16);
   std::memcpy(info.cluster_id, cluster.data, 16);

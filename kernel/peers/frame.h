@@ -89,6 +89,7 @@ enum class RefusalCode : uint16_t {
   links = 6,        // it has too many links already
   certificate = 7,  // what it has shown does not stand for it
   removed = 8,      // it was a member, and is none any more
+  encryption = 9,   // the cluster requires encryption at rest
 };
 
 // `text` says what is wrong and what to do. It goes on from the name of the node that is refused,

@@ -169,6 +169,7 @@ void InboundLink::acknowledge() {
   if (removed && same_cluster) return refuse(removed);
   if (const Refusal refusal = refusal_of(hello_, own)) return refuse(refusal);
   if (removed) return refuse(removed);
+  if (const Refusal refusal = owner.refusal_of_plaintext(hello_.info)) return refuse(refusal);
   if (owner.is_own(hello_.token)) {
     // This process has dialled itself, sees that from the answer, and closes.
     outsider_ = true;

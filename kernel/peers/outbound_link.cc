@@ -244,6 +244,9 @@ void OutboundLink::on_ack(const Hello& hello) {
     return reject(std::string(hello.info.node_id) + " " + refusal.text);
   }
   if (hello.info.boot_nonce == 0) return on_outside(hello.info, own);
+  if (const Refusal refusal = links_->owner().refusal_of_plaintext(hello.info)) {
+    return reject(std::string(hello.info.node_id) + " " + refusal.text);
+  }
   if (const Refusal refusal =
           links_->owner().certificate_refusal(stream_.get(), number_, &hello.info)) {
     return reject(std::string(hello.info.node_id) + " " + refusal.text);

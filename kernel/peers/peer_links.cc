@@ -145,6 +145,10 @@ grey::Object* PeerLinks::query(const char* interface_id) noexcept {
     retain();
     return &routes_face_;
   }
+  if (std::strcmp(interface_id, grey::PeerEncryptionRule::kInterfaceId) == 0) {
+    retain();
+    return &encryption_rule_;
+  }
   if (std::strcmp(interface_id, grey::PeerDirectory::kInterfaceId) != 0) {
     return Implements::query(interface_id);
   }
@@ -203,6 +207,7 @@ grey::PeerInfo PeerLinks::own_info() {
   std::memcpy(info.api_address, identity.api_address, sizeof(info.api_address));
   std::memcpy(info.gossip_address, identity.gossip_address, sizeof(info.gossip_address));
   std::memcpy(info.zone, identity.zone, sizeof(info.zone));
+  info.encryption = options_.encryption;
   return info;
 }
 
@@ -241,6 +246,17 @@ Refusal PeerLinks::refusal_of_expelled(const grey::PeerInfo& hello) {
   std::lock_guard lock(mutex_);
   const auto found = expelled_.find(instance);
   return found == expelled_.end() ? Refusal{} : Refusal{RefusalCode::removed, found->second};
+}
+
+// A node outside the cluster gets no data, and must be able to say who it is.
+Refusal PeerLinks::refusal_of_plaintext(const grey::PeerInfo& hello) const {
+  if (!encryption_rule_.is_required || !is_in_cluster(hello) ||
+      hello.encryption == grey::kPeerEncryptionOn) {
+    return {};
+  }
+  return {RefusalCode::encryption,
+          "does not encrypt its data, but the cluster has require_encryption; set its "
+          "security.encryption.key_provider, and restart it"};
 }
 
 void PeerLinks::tell_expelled(const std::string& why) {
@@ -368,7 +384,8 @@ bool PeerLinks::accepts_relayed(uint32_t number, const Hello& hello) {
   const grey::PeerInfo own = own_info();
   return is_in_cluster(own) && is_same_cluster(hello.info, own) && hello.info.number == number &&
          number != own.number && hello.info.boot_nonce != 0 && !address_of(number).empty() &&
-         may_be(number, hello.info) && !refusal_of(hello, own) && !refusal_of_expelled(hello.info);
+         may_be(number, hello.info) && !refusal_of(hello, own) &&
+         !refusal_of_expelled(hello.info) && !refusal_of_plaintext(hello.info);
 }
 
 void PeerLinks::report_relay(uint32_t number, uint32_t via) {

@@ -19,6 +19,7 @@
 #include "grey/glue/plugin.h"
 #include "grey/notices.h"
 #include "grey/peer_directory.h"
+#include "grey/peer_encryption.h"
 #include "grey/peers.h"
 #include "grey/transport.h"
 #include "peers/claims.h"
@@ -38,6 +39,7 @@ struct PeerLinksOptions {
   // Of cluster.bootstrap_peers: where a member that shows no certificate may have moved to.
   std::vector<std::string> known_hosts = {};
   uint64_t max_strangers = 256;  // on one loop; members that have not said hello yet are among them
+  grey::PeerEncryption encryption = grey::kPeerEncryptionUnknown;  // of this node
 };
 
 // What the links stand on. All borrowed for the life of the PeerLinks.
@@ -108,7 +110,9 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
   bool may_be_member(grey::Stream* stream);
   // Why somebody with this data directory is refused for ever, or nothing.
   Refusal refusal_of_expelled(const grey::PeerInfo& hello);
-  // The other side refuses this process so.
+  // Why a member gets no link under PeerEncryptionRule, or nothing.
+  Refusal refusal_of_plaintext(const grey::PeerInfo& hello) const;
+  // The other side refuses this process as expelled.
   void tell_expelled(const std::string& why);
   // Where the node with this number says that it is, if that is another address than the recorded
   // one and if it knows whose data directory the number stands for; else "".
@@ -172,6 +176,12 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
     PeerLinks* links_;
   };
 
+  struct EncryptionRuleFace final : grey::InterfaceOf<grey::PeerEncryptionRule> {
+    explicit EncryptionRuleFace(PeerLinks* links) : InterfaceOf(links) {}
+    void require_encryption(bool value) noexcept override { is_required = value; }
+    std::atomic<bool> is_required{false};
+  };
+
   ~PeerLinks() override;
   void on_accept(grey::Stream* stream) noexcept override;
   LoopLinks* current();
@@ -187,6 +197,7 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
   std::atomic<uint64_t> held_bytes_{0};
   DirectoryFace directory_face_{this};
   RoutesFace routes_face_{this};
+  EncryptionRuleFace encryption_rule_{this};
   ForeignContacts foreign_{this, world_.loops[0]};
   grey::ExpulsionObserver* expulsion_observer_ = nullptr;  // loop 0
 

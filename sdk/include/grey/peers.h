@@ -44,6 +44,8 @@ struct PeerInfo {
   char gossip_address[264];
   uint32_t level;  // of its data directory (docs/formats/levels.md)
   char zone[72];   // node.zone; "": none
+  // Since SDK 1.3: a PeerEncryption of grey/peer_encryption.h.
+  uint64_t encryption;
 };
 
 // May gain values: treat an unknown one like `closed`.

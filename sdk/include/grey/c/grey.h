@@ -67,6 +67,7 @@ struct grey_authenticator;
 struct grey_peer_certificate;
 struct grey_encrypted_stream;
 struct grey_renewal_handler;
+struct grey_certificate_subject;
 struct grey_memory_waiter;
 struct grey_memory_usage;
 struct grey_memory_reservation;
@@ -224,6 +225,7 @@ struct grey_offline_input;
 struct grey_expulsion_observer;
 struct grey_peer_directory;
 struct grey_peer_routes;
+struct grey_peer_encryption_rule;
 struct grey_plugin_list;
 struct grey_restore_observer;
 struct grey_restorer;
@@ -938,6 +940,17 @@ struct grey_renewal_handler {
   const struct grey_renewal_handler_functions *functions;
 };
 
+#define GREY_CERTIFICATE_SUBJECT_ID "grey.certificate_subject/1"
+struct grey_certificate_subject_functions {
+  struct grey_object *(*query)(struct grey_certificate_subject *self, const char *interface_id);
+  void (*retain)(struct grey_certificate_subject *self);
+  void (*release)(struct grey_certificate_subject *self);
+  const char *(*common_name)(struct grey_certificate_subject *self);
+};
+struct grey_certificate_subject {
+  const struct grey_certificate_subject_functions *functions;
+};
+
 enum {
   GREY_CLAIM_KIND_INDEPENDENT = 0,
   GREY_CLAIM_KIND_ORDERED = 1,
@@ -1330,6 +1343,7 @@ struct grey_peer_info {
   char gossip_address[264];
   uint32_t level;
   char zone[72];
+  uint64_t encryption;
 };
 
 enum {
@@ -3089,6 +3103,24 @@ struct grey_peer_routes_functions {
 };
 struct grey_peer_routes {
   const struct grey_peer_routes_functions *functions;
+};
+
+enum {
+  GREY_PEER_ENCRYPTION_UNKNOWN = 0,
+  GREY_PEER_ENCRYPTION_OFF = 1,
+  GREY_PEER_ENCRYPTION_ON = 2
+};
+typedef uint32_t grey_peer_encryption;
+
+#define GREY_PEER_ENCRYPTION_RULE_ID "grey.host.peer_encryption_rule/1"
+struct grey_peer_encryption_rule_functions {
+  struct grey_object *(*query)(struct grey_peer_encryption_rule *self, const char *interface_id);
+  void (*retain)(struct grey_peer_encryption_rule *self);
+  void (*release)(struct grey_peer_encryption_rule *self);
+  void (*require_encryption)(struct grey_peer_encryption_rule *self, bool is_required);
+};
+struct grey_peer_encryption_rule {
+  const struct grey_peer_encryption_rule_functions *functions;
 };
 
 #define GREY_PLUGIN_LIST_ID "grey.host.plugin_list/1"
