@@ -59,7 +59,7 @@ constexpr ValueChoices kValueChoices[] = {
     {"cluster replace-member", "", "", &kMemberIds},
     {"cluster set", "",
      "replication_factor= write_quorum= read_quorum= snapshot_rate= concurrent_moves= split_size= "
-     "rebuild_after=",
+     "rebuild_after= require_encryption=",
      nullptr, true},
     {"cluster set", "forget-repository", "", &kRepositoryNames},
     {"cluster split", "", "all", &kShardNumbers},

@@ -121,6 +121,16 @@ groups:
           summary: "The encryption keys are unavailable; do not restart the node"
           runbook: "docs/runbook.md#greyencryptionkeysunavailable"
 
+      - alert: GreyNodeNotEncrypted
+        # It assumes one job for each cluster.
+        expr: grey_encryption_enabled == 0 and on (job) max by (job) (grey_encryption_enabled) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The node stores plaintext, although other nodes encrypt their data"
+          runbook: "docs/runbook.md#greynodenotencrypted"
+
       - alert: GreyNodeDown
         # Change the job name here if your scrape configuration uses another.
         expr: up{job="grey"} == 0

@@ -21,6 +21,7 @@ constexpr Explanation kExplanations[] = {
     {"nodes.no_response", "nodes.no_response", Explanation::same_nodes},
     {"nodes.no_response", "replicas.lagging", Explanation::any_node},
     {"jobs.stalled", "members.rebuild_blocked", Explanation::same_nodes},
+    {"encryption.node_off", "encryption.node_off", Explanation::same_nodes},
     {"quorum.lost", "quorum.lost", Explanation::any_node},
     {"links.down", "replicas.lagging", Explanation::any_node},
     {"links.relayed", "links.relayed", Explanation::any_node},

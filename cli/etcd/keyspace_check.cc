@@ -24,6 +24,7 @@ KeyspaceCheck::KeyspaceCheck(Context& context, std::string name, Purpose purpose
 void KeyspaceCheck::require_fit(const StagedKeyspace& staged, const boost::json::value& keyspace) {
   check_quotas(staged, keyspace);
   check_limits(staged);
+  check_leases(staged);
   check_space(staged, keyspace);
   const KeyspaceSummary& summary = staged.summary();
   for (const std::string& warning : summary.warnings) warn(warning);
@@ -38,8 +39,11 @@ std::string KeyspaceCheck::size_problem(boost::json::object sizes) {
   HttpRequest request = keyspace_request(context_, "POST", "keyspace-imports", sizes);
   request.is_preview = true;
   try {
-    max_batch_bytes_ = count_field(parse_document(context_.api().call_with_retries(request).body),
-                                   "max_batch_bytes");
+    const boost::json::value limits =
+        parse_document(context_.api().call_with_retries(request).body);
+    max_batch_bytes_ = count_field(limits, "max_batch_bytes");
+    if (member(limits, "max_lease_ttl_s"))
+      max_lease_ttl_s_ = count_field(limits, "max_lease_ttl_s");
     return "";
   } catch (const ResponseFailure& failure) {
     const int status = failure.status();
@@ -67,6 +71,18 @@ void KeyspaceCheck::check_limits(const StagedKeyspace& staged) {
   refuse_if(problem + ". It has " + staged.content_text() + "; the longest is the " +
             key_text(sizes.key.key) + ", and the largest value has " +
             size_text(sizes.value.bytes) + ", in the " + key_text(sizes.value.key));
+}
+
+void KeyspaceCheck::check_leases(const StagedKeyspace& staged) const {
+  for (const auto& [id, ttl_s] : staged.summary().leases) {
+    if (std::cmp_less_equal(ttl_s, max_lease_ttl_s_)) continue;
+    const std::string limit = max_lease_ttl_s_ == kLevel5LeaseTtlS
+                                  ? "49 days below feature level 6; upgrade all nodes, then run "
+                                    "greyctl cluster finalize"
+                                  : std::to_string(max_lease_ttl_s_) + " s";
+    refuse_if("the lease " + std::to_string(id) + " has a TTL of " + std::to_string(ttl_s) +
+              " s, but leases last up to " + limit);
+  }
 }
 
 void KeyspaceCheck::check_quotas(const StagedKeyspace& staged, const boost::json::value& keyspace) {

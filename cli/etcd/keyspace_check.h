@@ -9,6 +9,7 @@
 
 #include "context.h"
 #include "etcd/staged_keyspace.h"
+#include "grey/kv_versioned.h"
 
 namespace greyctl {
 
@@ -30,6 +31,7 @@ class KeyspaceCheck {
  private:
   std::string size_problem(boost::json::object sizes);
   void check_limits(const StagedKeyspace& staged);
+  void check_leases(const StagedKeyspace& staged) const;
   void check_quotas(const StagedKeyspace& staged, const boost::json::value& keyspace);
   void check_space(const StagedKeyspace& staged, const boost::json::value& keyspace);
   void warn_about_access();
@@ -41,6 +43,9 @@ class KeyspaceCheck {
   const std::string name_;
   const Purpose purpose_;
   std::optional<uint64_t> max_batch_bytes_;  // unknown below feature level 5
+  // Older nodes do not report their limit.
+  static constexpr uint64_t kLevel5LeaseTtlS = grey::kMaxVersionedLeaseTtlMs / 1000;
+  uint64_t max_lease_ttl_s_ = kLevel5LeaseTtlS;
 };
 
 }  // namespace greyctl

@@ -81,10 +81,10 @@ class KeyspaceRestore {
     return target.end(revision, !has_passed_clock_revision(revision));
   }
 
-  // Revisions of 15 digits come from the clock, as does that of a later restore of the cluster.
+  // Revisions from 2^40 on come from the clock, as does that of a later restore of the cluster.
   // Headroom would put them ahead of it, and a keyspace that has passed the file's needs none.
   bool has_passed_clock_revision(int64_t revision) const {
-    constexpr int64_t kMinClockRevision = 100'000'000'000'000;
+    constexpr int64_t kMinClockRevision = int64_t{1} << 40;
     return revision >= kMinClockRevision && !keyspace_.is_null() &&
            count_field(keyspace_, "revision") >= static_cast<uint64_t>(revision);
   }

@@ -9,7 +9,6 @@
 #include "etcd/backup_keyspace.h"
 #include "etcd/etcd_snapshot.h"
 #include "grey/glue/wire.h"
-#include "grey/kv_versioned.h"
 #include "import/file_type.h"
 #include "input_file.h"
 #include "key_progress.h"
@@ -150,16 +149,9 @@ void StagedKeyspace::add(const KeyspaceItem& item) {
 void StagedKeyspace::check_summary() {
   // With the headroom of an import, it stays within what the cluster accepts.
   constexpr int64_t kMaxSourceRevision = int64_t{1} << 59;
-  constexpr auto kMaxTtlS = static_cast<int64_t>(grey::kMaxVersionedLeaseTtlMs / 1000);
   summary_.revision = std::max(summary_.revision, newest_revision_);
   if (summary_.revision > kMaxSourceRevision) throw FileError("has a revision above 2^59");
-  for (const auto& [id, ttl_s] : summary_.leases) {
-    if (id != 0 && ttl_s <= kMaxTtlS) continue;
-    throw FileError("has the lease " + std::to_string(id) + " with a TTL of " +
-                    std::to_string(ttl_s) +
-                    " s, but a lease needs an id and lasts up to 49 days; in etcd, move its keys "
-                    "to a shorter lease and revoke it");
-  }
+  if (summary_.leases.contains(0)) throw FileError("is corrupt: it has a lease without an id");
 }
 
 void StagedKeyspace::for_each_item(const KeyspaceItemSink& visit) const {

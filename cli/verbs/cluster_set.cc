@@ -61,6 +61,13 @@ json::value rebuild_delay(std::string_view text) {
           "': give a number with the unit s, m, h or d, such as 90s or 30m; 0 turns rebuilds off");
 }
 
+json::value required_encryption(std::string_view text) {
+  if (text == "default") return nullptr;
+  if (text == "true" || text == "false") return text == "true";
+  throw Failure(kUsage,
+                "invalid require_encryption '" + escape_for_display(text) + "': use true or false");
+}
+
 json::object settings_of(const Context& context) {
   json::object out;
   for (const std::string& text : context.values()) {
@@ -69,6 +76,10 @@ json::object settings_of(const Context& context) {
     refuse_misplaced_setting(escape_for_display(text.substr(0, equals)), value);
     if (text.starts_with("rebuild_after=")) {
       out["rebuild_after"] = rebuild_delay(value);
+      continue;
+    }
+    if (text.starts_with("require_encryption=")) {
+      out["require_encryption"] = required_encryption(value);
       continue;
     }
     const std::optional<uint64_t> number = parse_byte_size(value);
@@ -215,7 +226,7 @@ Command cluster_set_command() {
   return {
       .words = {"cluster", "set"},
       .arguments = "[NAME=VALUE...]",
-      .max_arguments = 7,
+      .max_arguments = 8,
       .summary = "Show or change the settings for replicas, quorums, moves, splits and rebuilds",
       .details =
           "Without arguments, shows the settings. replication_factor is the number of\n"
@@ -234,6 +245,9 @@ Command cluster_set_command() {
           "When a member has been down for rebuild_after (10s to 365d), its replicas are\n"
           "rebuilt on other nodes; 0 turns this off. It is 30m, the 'default', in a new\n"
           "cluster, and 0 after an upgrade.\n"
+          "\n"
+          "require_encryption=true refuses any data to a node without encryption at rest.\n"
+          "All members must already encrypt theirs.\n"
           "\n"
           "Node settings, such as log.level, are in each node's configuration file.",
       .flags = {{.name = "yes", .value = "", .help = "do not ask for confirmation", .letter = 'y'},

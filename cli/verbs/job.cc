@@ -188,6 +188,11 @@ int show_plan(Context& context, HttpRequest request, const AdminChange& change) 
   list.add("Shards that would be unavailable", field(plan, "would_stop"));
   list.add("Shards left without fault tolerance", field(plan, "would_tolerate_nothing"));
   list.print(context.out(), context.colour());
+  if (const json::value* warnings = member(plan, "warnings"); warnings && warnings->is_array()) {
+    for (const json::value& each : warnings->get_array()) {
+      context.err() << "warning: " << display(each) << '\n';
+    }
+  }
   return plan_verdict(context, plan);
 }
 

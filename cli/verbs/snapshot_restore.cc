@@ -29,7 +29,9 @@ int snapshot_restore(Context& context) {
   if (const uint64_t minimum = context.number("min-revision", 0, 0, kHighestMinRevision)) {
     arguments.push_back("min-revision=" + std::to_string(minimum));
   }
-  if (context.has("rename-reserved")) arguments.emplace_back("rename-reserved");
+  for (const char* flag : {"rename-reserved", "short-keyspace-revisions"}) {
+    if (context.has(flag)) arguments.emplace_back(flag);
+  }
   const int descriptor =
       *input == "-" ? ::dup(STDIN_FILENO) : ::open(input->c_str(), O_RDONLY | O_CLOEXEC);
   if (descriptor < 0) {
@@ -74,6 +76,11 @@ Command snapshot_restore_command() {
                      .value = "",
                      .help = "restore ordinary keys under __keyspace__/{, which the\n"
                              "etcd API reserves, under __renamed__/{"},
+                    {.name = "short-keyspace-revisions",
+                     .value = "",
+                     .help = "keep etcd revisions below 10^14, for Lua clients, although\n"
+                             "the backup is from before feature level 6. Pass it on every\n"
+                             "node, and only if no client has seen a 15-digit revision"},
                     {.name = "data-dir", .value = "DIR", .help = ""}},
           .examples = {{"greyctl snapshot restore --input /backup/grey-20240101.snap",
                         "restore a backup"},

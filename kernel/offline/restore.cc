@@ -144,12 +144,16 @@ std::string clear(const OfflineJob& job, const DataDir& data_dir) {
   return error ? data_dir.path() + " cannot be read: " + error.message() : "";
 }
 
-// The arguments are "min-revision=N" and "rename-reserved".
+// The arguments are "min-revision=N", "rename-reserved" and "short-keyspace-revisions".
 bool read_restore_arguments(const std::vector<std::string>& arguments, ConfigValues* out) {
   constexpr std::string_view kPrefix = "min-revision=";
   for (const std::string& argument : arguments) {
     if (argument == "rename-reserved") {
       (*out)["restore.rename_reserved"].integer = 1;
+      continue;
+    }
+    if (argument == "short-keyspace-revisions") {
+      (*out)["restore.short_revisions"].integer = 1;
       continue;
     }
     if (!argument.starts_with(kPrefix)) return false;
@@ -221,7 +225,8 @@ int restore_backup(const OfflineJob& job) {
   ConfigValues arguments;
   if (!read_restore_arguments(job.request.arguments, &arguments)) {
     return job.report.end(kOfflineUsage,
-                          "restore takes only the arguments min-revision=N and rename-reserved");
+                          "restore takes only the arguments min-revision=N, rename-reserved and "
+                          "short-keyspace-revisions");
   }
   if (const KeyError problem = job.encryption.fetch()) {
     return job.report.end(kOfflineNotDone, problem.message + "; nothing was restored");

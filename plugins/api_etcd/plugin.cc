@@ -35,8 +35,9 @@ GREY_PLUGIN_DESCRIPTOR(
          {.name = "max_request_size",
           .type = "size",
           .default_text = "4MiB",
-          .allowed = "1KiB..8MiB",
-          .documentation = "Maximum size of a request message."},
+          .allowed = "1KiB..12MiB",
+          .documentation = "Maximum size of a request message. A value must also fit "
+                           "limits.value."},
          {.name = "max_txn_ops",
           .type = "integer",
           .default_text = "128",

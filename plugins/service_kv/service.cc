@@ -15,6 +15,7 @@
 #include "cluster/cluster_verbs.h"
 #include "cluster/genesis_store.h"
 #include "cluster/introductions.h"
+#include "cluster/member_encryption.h"
 #include "cluster/member_search.h"
 #include "cluster/scheduler.h"
 #include "cluster/settings_notices.h"
@@ -232,6 +233,7 @@ void KvPlugin::make_components() {
   parts.add<WipedMembers>(&shared_, control_, scheduler,
                           config->duration_ns("wiped_after", kWipedAfterNs));
   parts.add<MemberSearch>(host(), yaml_.peers);
+  parts.add<EncryptionRule>(host());
   expulsion_ = parts.add<Expulsion>(host(), [this](const std::string& why) { expelled(why); });
   departure_ = parts.add<Departure>(&shared_, gatherer_);
   add_cluster_documents(jobs(), gatherer_, checks, &documents_);

@@ -6,6 +6,10 @@
 
 namespace grey::backup {
 
+// It follows the version of greyd, because earlier releases of greyctl would refuse a new format,
+// and keep that text when they merge a chain.
+inline constexpr char kShortRevisionsSuffix[] = "+short-keyspace-revisions";
+
 inline constexpr char kMagic[8] = {'G', 'R', 'E', 'Y', 'S', 'N', 'A', 'P'};
 inline constexpr uint64_t kPreambleBytes = sizeof(kMagic) + 4;  // and the version
 inline constexpr uint64_t kBlockHeadBytes = 1 + 4 + 4;          // type, size, checksum

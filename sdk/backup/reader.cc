@@ -183,6 +183,10 @@ bool Reader::read_heading(ByteView body) {
   read_id(&reader, &heading.cluster_id);
   heading.taken_ms = reader.number<uint64_t>();
   heading.version = std::string(reader.text());
+  heading.has_short_revisions = heading.version.ends_with(kShortRevisionsSuffix);
+  if (heading.has_short_revisions) {
+    heading.version.resize(heading.version.size() - std::strlen(kShortRevisionsSuffix));
+  }
   heading.shards = reader.number<uint32_t>();
   heading.replication_factor = reader.number<uint32_t>();
   heading.write_quorum = reader.number<uint32_t>();

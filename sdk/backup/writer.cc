@@ -71,7 +71,7 @@ std::string Writer::begin(const Heading& heading) {
   writer.raw({heading.id.data(), heading.id.size()});
   writer.raw({heading.cluster_id.data(), heading.cluster_id.size()});
   writer.number(heading.taken_ms);
-  writer.text(heading.version);
+  writer.text(heading.version + (heading.has_short_revisions ? kShortRevisionsSuffix : ""));
   writer.number(heading.shards);
   writer.number(heading.replication_factor);
   writer.number(heading.write_quorum);

@@ -180,6 +180,24 @@ tests:
               summary: "The encryption keys are unavailable; do not restart the node"
               runbook: "docs/runbook.md#greyencryptionkeysunavailable"
 
+  - interval: 1m
+    name: a plaintext node among encrypted ones, and a cluster without encryption
+    input_series:
+      - series: grey_encryption_enabled{job="mixed", instance="encrypted"}
+        values: 1x12
+      - series: grey_encryption_enabled{job="mixed", instance="plaintext"}
+        values: 0x12
+      - series: grey_encryption_enabled{job="plain", instance="other"}
+        values: 0x12
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: GreyNodeNotEncrypted
+        exp_alerts:
+          - exp_labels: {severity: warning, job: mixed, instance: plaintext}
+            exp_annotations:
+              summary: "The node stores plaintext, although other nodes encrypt their data"
+              runbook: "docs/runbook.md#greynodenotencrypted"
+
   - interval: 15s
     name: stuck locks, brief and lasting
     input_series:

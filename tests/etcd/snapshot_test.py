@@ -149,9 +149,6 @@ class FromEtcd(SnapshotTest):
         etcd.put("k" * 40_000)
         self.save(etcd)
         bad["limits.key"] = (self.directory / "etcd.db").read_bytes()
-        etcd.grant(5_000_000)
-        self.save(etcd)
-        bad["49 days"] = (self.directory / "etcd.db").read_bytes()
         for error, content in bad.items():
             (self.directory / "bad.db").write_bytes(content)
             self.assertRegex(self.cluster.greyctl(*RESTORE, "bad.db", status=1),

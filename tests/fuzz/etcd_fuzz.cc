@@ -6,6 +6,8 @@
 #include "calls/kv_request.h"
 #include "member_directory.h"
 #include "monitoring/health_checks.h"
+#include "shard/txn_table.h"
+#include "shard/versioned/erased_deletions.h"
 #include "shard/versioned/keyspace_command.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "shard/versioned/keyspace_reply.h"
@@ -59,7 +61,9 @@ void decode_internal(std::string_view bytes) {
   (void)kv::keyspace_command_head(view_of(bytes));
   (void)kv::KeyspaceReply().decode(Buffer::copy_of(view_of(bytes)));
   kv::KeyspaceState state;
-  (void)kv::decode_keyspace_state(bytes, 0, &state);
+  (void)kv::decode_keyspace_state(bytes, {}, &state);
+  kv::ErasedDeletions deletions;
+  (void)deletions.decode(bytes);
   kv::Version version;
   (void)kv::decode_version(bytes, &version);
   (void)kv::decode_change_key(kRoot, bytes);

@@ -13,7 +13,12 @@ namespace {
 constexpr uint64_t kMsPerSecond = 1000;
 // As in an etcd with default timeouts, which could not fail over within a shorter one.
 constexpr int64_t kMinLeaseTtlS = 2;
+constexpr uint64_t kMaxLeaseTtlS = 9'000'000'000;  // as in etcd
 constexpr auto kMissingLease = static_cast<KvCode>(kKvNoLease);
+
+RpcStatus too_large_ttl() {
+  return etcd_error(GrpcCode::out_of_range, "too large lease TTL");
+}
 
 class GrantCall final : public UnaryCall {
  public:
@@ -24,11 +29,12 @@ class GrantCall final : public UnaryCall {
     const MessageView<Message::grant_request> view(request);
     if (!view.is_valid()) return finish(malformed_request());
     const auto ttl_s = static_cast<uint64_t>(std::max(view.integer("TTL"), kMinLeaseTtlS));
-    if (ttl_s > kMaxVersionedLeaseTtlMs / kMsPerSecond)
-      return finish(etcd_error(GrpcCode::out_of_range, "too large lease TTL"));
+    if (ttl_s > kMaxLeaseTtlS) return finish(too_large_ttl());
     KvVersionedOperation grant = operation_of(KvVersionedVerb::grant, view.integer("ID"));
     grant.number = static_cast<int64_t>(ttl_s * kMsPerSecond);
     submit({&grant, 1}, KvConsistency::linearizable, [this](const KvVersionedResponse& response) {
+      // Below feature level 6, the service has a lower limit.
+      if (response.code == KvCode::bad_request) return finish(too_large_ttl());
       if (response.code == KvCode::busy &&
           std::string_view(response.message).starts_with("too many leases")) {
         return finish({GrpcCode::resource_exhausted, response.message});

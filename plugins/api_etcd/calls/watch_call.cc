@@ -78,6 +78,17 @@ void WatchCall::received(std::string_view request) {
   serve_requests();
 }
 
+void WatchCall::input_ended() {
+  has_input_ended_ = true;
+  finish_if_exhausted();
+}
+
+// Such a stream can never send anything again. Some clients of the JSON gateway ignore the
+// cancellation, and rely on the stream's end to notice a restore.
+void WatchCall::finish_if_exhausted() {
+  if (has_input_ended_ && has_lost_watch_ && watchers_.empty() && requests_.empty()) finish();
+}
+
 void WatchCall::serve_requests() {
   while (is_open() && !is_busy_ && !requests_.empty() && !channel()->is_blocked()) {
     // The current request keeps its place and its memory until it has taken effect.
@@ -94,6 +105,7 @@ void WatchCall::serve_requests() {
     }
     if (!is_busy_) end_request();
   }
+  finish_if_exhausted();
 }
 
 void WatchCall::end_request() {
@@ -274,6 +286,8 @@ void WatchCall::ended(Watcher* watcher, KvCode code, const char* message,
         is_compacted ? out->integer("compact_revision", std::max<int64_t>(status.compacted, 1))
                      : out->bytes("cancel_reason", reason);
       });
+  has_lost_watch_ = has_lost_watch_ || is_compacted;
+  finish_if_exhausted();
 }
 
 // The response covers every write that was acknowledged before the request.

@@ -21,6 +21,7 @@ class WatchCall final : public RpcCall, private Task {
   ~WatchCall() override;
 
   void received(std::string_view request) override;
+  void input_ended() override;
   void writable() override;
   void tick() override;
   void drain() override { finish(server_stopping()); }
@@ -32,6 +33,7 @@ class WatchCall final : public RpcCall, private Task {
   void closed() override;
   void serve_requests();
   void end_request();
+  void finish_if_exhausted();
   void create(std::string_view request);
   void refuse_watch(const std::string& reason);
   void cancel(int64_t id);
@@ -63,6 +65,8 @@ class WatchCall final : public RpcCall, private Task {
   bool retries_ = false;  // the first request was refused for the moment, and waits for tick()
   bool is_busy_ = false;  // with the first request
   bool waits_for_memory_ = false;
+  bool has_input_ended_ = false;
+  bool has_lost_watch_ = false;  // to a compaction
   int64_t next_id_ = 0;
   int64_t revision_ = 0;  // the highest that the stream has seen
 

@@ -202,6 +202,18 @@ class KeyspaceRequest final : private CallWindow::Call {
   uint64_t started_ns_ = 0;  // of its wait for the window, and then of its place in it
 };
 
+// The events of one revision, with the values that they replace, must fit into a peer frame.
+const char* request_size_problem(const Router& router, uint64_t bytes) {
+  constexpr uint64_t kMaxRequestBytes = kMaxKeyspaceValueBytes + (1 << 20);
+  if (bytes > 2 * router.max_value_bytes()) {
+    return "the request's keys and values exceed twice limits.value";
+  }
+  if (bytes > 2 * kMaxVersionedValueBytes && !has_keyspace_extensions(router)) {
+    return "the request's keys and values exceed 8 MiB, the limit below feature level 6";
+  }
+  return bytes > kMaxRequestBytes ? "the request's keys and values exceed 13 MiB" : nullptr;
+}
+
 Refusal validate_keyspace_request(const Router& router, std::string_view root,
                                   const KvVersionedRequest& request) {
   if (!router.serving()) return {KvCode::starting, usual_message(KvCode::starting)};
@@ -214,10 +226,14 @@ Refusal validate_keyspace_request(const Router& router, std::string_view root,
   for (const KvVersionedOperation& each : operations) {
     if (const char* problem = keyspace_size_problem(router, root, each))
       return {KvCode::too_large, problem};
+    if (each.verb == KvVersionedVerb::grant && each.number > 0) {
+      if (const char* problem = keyspace_ttl_problem(router, static_cast<uint64_t>(each.number)))
+        return {KvCode::bad_request, problem};
+    }
     bytes += each.key.size + each.end.size + each.value.size;
   }
-  if (bytes > 2 * std::min(router.max_value_bytes(), kMaxVersionedValueBytes)) {
-    return {KvCode::too_large, "the request's keys and values exceed 8 MiB or twice limits.value"};
+  if (const char* problem = request_size_problem(router, bytes)) {
+    return {KvCode::too_large, problem};
   }
   if (!is_well_formed(operations) || operations.front().verb > KvVersionedVerb::status ||
       (request.flags & ~(kKvCreateKeyspace | kKvReleasesLock | kKvContinuesRead)) != 0 ||

@@ -22,8 +22,9 @@ struct ArgumentTraits<action::ChangeSettings> {
     static const Schema kSchema = [] {
       Schema out{.kind = ValueKind::object, .field_noun = "setting"};
       for (const ClusterSetting& setting : all_cluster_settings()) {
-        out.fields.push_back(
-            {setting.name, ArgumentTraits<int64_t>::schema(), false, setting.has_default});
+        const Schema* type =
+            setting.is_boolean ? ArgumentTraits<bool>::schema() : ArgumentTraits<int64_t>::schema();
+        out.fields.push_back({setting.name, type, false, setting.has_default});
       }
       return out;
     }();
@@ -33,7 +34,9 @@ struct ArgumentTraits<action::ChangeSettings> {
   static action::ChangeSettings read(const boost::json::value& value) {
     action::ChangeSettings out;
     for (const auto& field : value.get_object()) {
-      out.values.emplace(field.key(), long_integer_of(field.value()));
+      const bool* flag = field.value().if_bool();
+      out.values.emplace(field.key(), flag ? std::optional<int64_t>(*flag ? 1 : 0)
+                                           : long_integer_of(field.value()));
     }
     return out;
   }

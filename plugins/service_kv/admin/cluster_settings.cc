@@ -5,6 +5,7 @@
 
 #include "layout/move_settings.h"
 #include "layout/outages.h"
+#include "layout/required_encryption.h"
 #include "split/split_plan.h"
 
 namespace grey::kv {
@@ -80,6 +81,16 @@ std::string set_or_turn_off(SettingValue value, ControlState* state) {
   return set_stored<kSetting>(value.value_or(kNewClusterValue), state);
 }
 
+boost::json::value get_require_encryption(const ControlState& state) {
+  return requires_encryption(state);
+}
+
+std::string set_require_encryption(SettingValue value, ControlState* state) {
+  state->settings.erase(kRequireEncryption);
+  if (value == 1) state->settings[kRequireEncryption] = "1";
+  return "";
+}
+
 constexpr ClusterSetting kClusterSettings[] = {
     {"replication_factor", 0, false, get_factor, set_factor},
     {"write_quorum", 0, false, get_quorum<&ClusterWish::write_quorum>,
@@ -93,6 +104,8 @@ constexpr ClusterSetting kClusterSettings[] = {
      set_or_turn_off<kSplitSize, kNewClusterSplitSize>},
     {kRebuildAfter.name, kRebuildLevel, true, get_stored<kRebuildAfter>,
      set_or_turn_off<kRebuildAfter, kNewClusterRebuildAfterS>},
+    {kRequireEncryption, kRequireEncryptionLevel, true, get_require_encryption,
+     set_require_encryption, true},
 };
 
 // A majority is stored as 0, so that it follows the replication factor.

@@ -19,6 +19,7 @@ struct ClusterSetting {
   boost::json::value (*get)(const ControlState& state);
   // Returns "", or the permitted values if this is not one. An empty value is the default.
   std::string (*set)(std::optional<int64_t> value, ControlState* state);
+  bool is_boolean = false;  // `set` then gets 1 or 0
 };
 
 // In the order in which they are shown and applied.

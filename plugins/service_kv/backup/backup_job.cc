@@ -9,6 +9,7 @@
 #include "grey/glue/plugin.h"
 #include "grey/glue/string_buffer.h"
 #include "layout/placement.h"
+#include "layout/short_revisions.h"
 #include "runtime/own_identity.h"
 #include "shard/journal_records.h"
 
@@ -244,6 +245,7 @@ void BackupJob::complete_heading() {
   if (heading_.stale) heading_.taken_ms = host_->clock()->wall_ms();
   heading_.highest_index = revision_bound(*topology_, heading_, !heading_.stale);
   heading_.version = identity.version;
+  heading_.has_short_revisions = has_short_revisions(*topology_->control);
   heading_.shards = static_cast<uint32_t>(shards_.size());
   heading_.replication_factor = settings.replication_factor;
   heading_.write_quorum = settings.write_quorum;

@@ -13,6 +13,7 @@
 #include "shard/shard_clock.h"
 #include "shard/txn_records.h"
 #include "shard/value_record.h"
+#include "shard/versioned/keyspace_command.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "shard/versioned/keyspace_records.h"
 
@@ -53,7 +54,7 @@ class BlockingWait {
 LeaseId restored_lease(const backup::Item& item) {
   const std::string_view key = text_of(item.key);
   const std::string_view root = keyspace_root_of(key);
-  if (root.empty() || item.ttl_ms > kMaxVersionedLeaseTtlMs) return kNoLease;
+  if (root.empty() || item.ttl_ms > kMaxKeyspaceLeaseTtlMs) return kNoLease;
   const int64_t alias =
       has_mark(key, root, kAliasMark) ? alias_of(key) : lease_alias_in(item.value);
   return alias == 0 ? kNoLease : keyspace_lease_id(root, alias, item.ttl_ms);

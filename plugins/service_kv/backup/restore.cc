@@ -9,6 +9,7 @@
 #include "backup/restored_file.h"
 #include "backup/restoring/part_merger.h"
 #include "backup/restoring/partition_importer.h"
+#include "backup/restoring/restored_keyspaces.h"
 #include "backup/restoring/restored_storage.h"
 #include "grey/backup/part.h"
 #include "grey/backup/reader.h"
@@ -97,7 +98,7 @@ class Restoration final : private backup::ReaderHandler, private MergedItems {
            std::to_string(file_.settings.shards) +
            " shards; restore this file on every node in cluster.bootstrap_peers, then start them "
            "to form a new cluster" +
-           warnings_;
+           floors_.warning() + warnings_;
   }
 
  private:
@@ -163,13 +164,16 @@ class Restoration final : private backup::ReaderHandler, private MergedItems {
                   "cluster split later" +
                   warnings_;
     }
-    RestoredFrom& from = file_.settings.restored;
-    from.backup = heading.id;
-    from.begin_index = kProvisionalRevision;
     revisions_.highest = heading.highest_index;
     revisions_.taken_ms = heading.taken_ms;
+    floors_ = {heading, revisions_, host_->config()->integer("restore.short_revisions", 0) != 0};
+    problem_ = floors_.problem();
+    file_.settings.restored = {heading.id, kProvisionalRevision, floors_.has_short_revisions()};
+    return problem_.empty() && open_partitions();
+  }
+  bool open_partitions() {
     importer_.emplace(host_, static_cast<Storage*>(host_->interface_of(Storage::kInterfaceId)),
-                      from.begin_index, kBeginTerm);
+                      kProvisionalRevision, kBeginTerm);
     const ClusterSettings& settings = file_.settings;
     is_here_.resize(settings.shards);
     for (uint32_t shard = 0; shard < settings.shards; ++shard) {
@@ -195,6 +199,7 @@ class Restoration final : private backup::ReaderHandler, private MergedItems {
     for (backup::Item item : part.items) {
       if (is_stray(item) && !rename(&item, &new_key)) return false;
       if (!has_unique_name(text_of(item.key))) return false;
+      floors_.note(item);
       // The bound in a stale backup's heading depends on a clock.
       revisions_.highest = std::max(revisions_.highest, item.revision);
     }
@@ -226,6 +231,8 @@ class Restoration final : private backup::ReaderHandler, private MergedItems {
     const std::string new_key = is_stray(item) ? renamed_key(text_of(item.key)) : "";
     backup::Item stored = item;
     if (!new_key.empty()) stored.key = view_of(new_key);
+    const std::optional<std::string> new_value = floors_.changed_value(stored);
+    if (new_value) stored.value = view_of(*new_value);
     ++items_;
     const Status status = importer_->add(group_of_shard(shard), stored);
     good(status);
@@ -262,6 +269,7 @@ class Restoration final : private backup::ReaderHandler, private MergedItems {
   uint64_t all_items_ = 0;
   uint32_t shards_ = 0;
   BackupKeyspaces keyspaces_;
+  RestoredKeyspaces floors_;
   bool renames_ = false;
   uint64_t renamed_ = 0;
   std::set<std::string> new_names_;

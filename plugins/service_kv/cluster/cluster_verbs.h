@@ -82,8 +82,11 @@ class ClusterVerbs final : public JobComponent {
   static Document job_document(boost::json::object job, bool is_repeat);
   // The response to a request whose work `job` has already done.
   PlannedChange describe_repeat(const Job& job) const;
-  Document plan_of(const std::string& why_not, uint64_t replicas, bool force,
-                   uint32_t number) const;
+  Document plan_of(const std::string& why_not, uint64_t replicas, bool force, uint32_t number,
+                   const std::string& warning = "") const;
+  Async<std::optional<Newcomer>> probe_if_encrypted(std::string address);
+  Document plan_replacement(std::string why_not, const std::optional<Newcomer>& candidate,
+                            uint64_t replicas, bool is_dead, uint32_t number) const;
 
   RouterShared* shared_;
   ActionDispatcher* actions_;

@@ -6,12 +6,14 @@
 #include "cluster/cluster_verbs.h"
 #include "cluster/consensus_limits.h"
 #include "cluster/document_values.h"
+#include "cluster/member_encryption.h"
 #include "cluster/reserved_key_actions.h"
 #include "control/gossip_keys.h"
 #include "control/levels.h"
 #include "control/membership.h"
 #include "layout/keyspace_levels.h"
 #include "layout/outages.h"
+#include "layout/required_encryption.h"
 #include "rebuild/rebuild_job.h"
 #include "split/split_job.h"
 
@@ -248,8 +250,14 @@ Async<HandlerResult> ClusterVerbs::set(const action::ChangeSettings& arguments,
   change.edit = [this, &arguments, response](ControlState* state, bool) -> EditResult {
     const uint32_t factor = state->cluster.replication_factor;
     const uint64_t delay_s = kRebuildAfter.value_in(*state);
+    const bool was_required = requires_encryption(*state);
     EditResult result = change_settings(arguments, state);
     if (std::holds_alternative<Document>(result)) return result;
+    if (!was_required && requires_encryption(*state)) {
+      const std::string why = why_not_require_encryption(
+          *state, member_encryption(shared_->host, *state, topology_->own_number));
+      if (!why.empty()) return unsafe(why);
+    }
     const std::string fixed = why_members_are_fixed(shared_->consensus);
     const bool moves_replicas =
         state->cluster.replication_factor != factor || kRebuildAfter.value_in(*state) > delay_s;

@@ -4,8 +4,10 @@
 #include <cctype>
 #include <charconv>
 
+#include "cluster/awaited_calls.h"
 #include "cluster/cluster_verbs.h"
 #include "cluster/consensus_limits.h"
+#include "cluster/member_encryption.h"
 #include "control/membership.h"
 #include "control/quorum_check.h"
 #include "control/what_if.h"
@@ -120,6 +122,8 @@ Async<HandlerResult> ClusterVerbs::replace_member(const action::AddMember& argum
                                                   const ActionCall& call) {
   const std::string address = arguments.address;
   const std::string& replaced = *arguments.replaces;
+  std::optional<Newcomer> candidate;
+  if (arguments.plan) candidate = co_await probe_if_encrypted(address);
   const Failure failure = co_await refresh_reports();
   if (failure) co_return *failure;
   const Member* old = state()->member_named(replaced);
@@ -147,7 +151,7 @@ Async<HandlerResult> ClusterVerbs::replace_member(const action::AddMember& argum
   std::string why = dead ? why_members_are_fixed(shared_->consensus) : "";
   if (dead && why.empty()) why = why_not_give_up(*state(), seen, number);
   if (arguments.plan) {
-    co_return plan_of(why, groups_on(*state(), seen, number), dead, number);
+    co_return plan_replacement(why, candidate, groups_on(*state(), seen, number), dead, number);
   }
   const std::string outage = check_quorums(*state(), seen).refusal();
   if (!outage.empty() && !runs) co_return unsafe(outage);
@@ -167,6 +171,29 @@ Async<HandlerResult> ClusterVerbs::replace_member(const action::AddMember& argum
     return job.id;
   };
   co_return begin(address, invite, call);
+}
+
+// Nothing if no member encrypts its data, or if the address does not respond soon. It waits less
+// than a probe may take, because the plan is useful without it.
+Async<std::optional<Newcomer>> ClusterVerbs::probe_if_encrypted(std::string address) {
+  constexpr uint64_t kPlanProbeNs = 1'000'000'000;
+  if (member_encryption(shared_->host, *state(), topology_->own_number).on.empty()) {
+    co_return std::nullopt;
+  }
+  const std::optional<ProbeResult> found = co_await scope_.with_deadline(
+      probe_address(shared_->host, std::move(address)), scope_.now_ns() + kPlanProbeNs);
+  co_return found ? found->node : std::nullopt;
+}
+
+Document ClusterVerbs::plan_replacement(std::string why_not,
+                                        const std::optional<Newcomer>& candidate, uint64_t replicas,
+                                        bool is_dead, uint32_t number) const {
+  // A node that is in a cluster says nothing else about itself.
+  if (!candidate || candidate->encrypts || candidate->cluster_id != kNoUuid) {
+    return plan_of(why_not, replicas, is_dead, number);
+  }
+  if (why_not.empty()) why_not = refuse_plaintext_newcomer(*state(), *candidate);
+  return plan_of(why_not, replicas, is_dead, number, candidate->node_id + " " + kPlaintextWarning);
 }
 
 // What is known may be seconds old, and a node may have come or gone since.
@@ -247,7 +274,7 @@ std::optional<Document> ClusterVerbs::describe_own_removal(const ActionCall& cal
 }
 
 Document ClusterVerbs::plan_of(const std::string& why_not, uint64_t replicas, bool force,
-                               uint32_t number) const {
+                               uint32_t number, const std::string& warning) const {
   const WhatIf outlook = if_given_up(*state(), scheduler_->latest()->seen, number);
   const QuorumCheck quorums = check_quorums(*state(), scheduler_->latest()->seen);
   std::string reason = force ? quorums.reason : quorums.refusal();
@@ -267,6 +294,7 @@ Document ClusterVerbs::plan_of(const std::string& why_not, uint64_t replicas, bo
   out["would_stop"] = stopped.size() + (force ? outlook.stopped : 0);
   out["would_tolerate_nothing"] = force ? outlook.fragile : 0;
   out["named"] = std::move(named);
+  if (!warning.empty()) out["warnings"] = json::array{warning};
   return {200, json::serialize(out)};
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,8 @@ struct ClusterView {
   std::map<uint32_t, NodeReport> reports;  // of those that answered
   std::map<uint32_t, NodeNotice> blocked;  // the nodes that cannot report, with the reason
   std::map<uint32_t, NodeUsage> usage;     // by node; only after Gatherer::gather_with_usage()
+
+  std::set<uint32_t> plaintext_members;  // if others encrypt their data
 
   std::string node_id;                               // of this node
   ProblemCode waiting_code = ProblemCode::starting;  // classifies `waiting_for`

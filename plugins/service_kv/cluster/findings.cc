@@ -28,11 +28,11 @@ bool matters(ProblemCode code, GroupPhase phase) {
           code == ProblemCode::diverged || code == ProblemCode::failed);
 }
 
-// Such a problem names a repository, a keyspace or a prefix, and does not affect readiness.
+// Such a problem concerns the stored data or its backups, and does not affect readiness.
 bool concerns_data(ProblemCode code) {
   return code == ProblemCode::backup_overdue || code == ProblemCode::backup_failed ||
          code == ProblemCode::keyspace_port || code == ProblemCode::import_interrupted ||
-         code == ProblemCode::quota_exceeded;
+         code == ProblemCode::quota_exceeded || code == ProblemCode::member_plaintext;
 }
 
 class ProblemFinder {
@@ -54,6 +54,9 @@ class ProblemFinder {
       add_rebuild_problems(view_, &found_);
       add_quorums();
       add_replicas();
+      add_for_nodes({ProblemCode::member_plaintext,
+                     "encryption at rest is off, although other members encrypt their data",
+                     view_.plaintext_members});
       add_backup_problems(backup_reports_of(*view_.topology->control), view_.as_of_ms, &found_);
     }
     return std::move(found_);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/findings.h"
+#include "cluster/member_encryption.h"
 #include "cluster/replica_problems.h"
 #include "cluster/settings_notices.h"
 #include "cluster/stop_safety.h"
@@ -10,6 +11,7 @@
 #include "grey/glue/blocked_loop.h"
 #include "grey/peer_directory.h"
 #include "grey/peers.h"
+#include "layout/short_revisions.h"
 #include "runtime/loops.h"
 #include "runtime/own_identity.h"
 
@@ -36,6 +38,12 @@ std::optional<NodeNotice> blocked_loop_notice(const NodeReport& report) {
 
 // A node that is starting or has a blocked loop reports no number, and counts as not responding.
 // A report without some replicas could be mistaken for one of a node that has lost them.
+bool leads_below_floor(ShardReplica* replica) {
+  if (!replica || !replica->machine() || !replica->leads() || !replica->owns_slots()) return false;
+  const KvMachine& machine = *replica->machine();
+  return machine.txns().known() && machine.position() != 0 && machine.position() < kLowestFloor;
+}
+
 void add_report(uint32_t node, NodeReport report, ClusterView* view) {
   if (report.number != 0) {
     view->reports.emplace(node, std::move(report));
@@ -192,13 +200,19 @@ Async<NodeReport> Gatherer::collect() {
     Router* router = shared_->routers[loop].get();
     std::vector<GroupReport> groups;
     router->collect(&groups);
-    for (GroupReport& group : groups) add_problem_ids(router->replica(group.group), &group);
+    for (GroupReport& group : groups) {
+      ShardReplica* replica = router->replica(group.group);
+      add_problem_ids(replica, &group);
+      group.is_below_floor = group.group != kControlGroup && leads_below_floor(replica);
+    }
     return groups;
   };
   auto by_loop = co_await ask_every_loop(scope_.loop(), host_, groups_of);
   for (auto& groups : by_loop) std::ranges::move(groups, std::back_inserter(report.groups));
   std::ranges::sort(report.groups, {}, &GroupReport::group);
   sizes_.fill(&report.groups, scope_.now_ns());
+  report.leads_shard_below_floor = topology_ && !has_short_revisions(*topology_->control) &&
+                                   std::ranges::any_of(report.groups, &GroupReport::is_below_floor);
   co_return report;
 }
 
@@ -271,6 +285,8 @@ void Gatherer::fill_members(ClusterView* view) {
       1'000;
   HealthVisitor health;
   if (membership_) membership_->visit(&health);
+  view->plaintext_members =
+      member_encryption(host_, *view->topology->control, topology_->own_number).exposing();
   const Identity own = own_identity(host_);
   for (const Member* member : view->topology->members) {
     MemberView& out = view->members[member->number];

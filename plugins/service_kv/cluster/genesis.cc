@@ -224,9 +224,12 @@ std::string Genesis::peer_obstacle(uint32_t number, const PeerView& peer) const 
   ClusterSettings same = *peer.settings;
   same.restored = settings_.restored;
   if (same == settings_) {
+    const bool same_file = peer.settings->restored.backup == settings_.restored.backup &&
+                           peer.settings->restored.begin_index == settings_.restored.begin_index;
     return "peer " + settings_.peers[number - 1] + " (" + peer.info.node_id + ") starts with " +
            data_of(*peer.settings) + ", this node with " + data_of(settings_) +
-           ": run greyctl snapshot restore with the same file on all bootstrap peers, or on none";
+           ": run greyctl snapshot restore with the same file on all bootstrap peers, or on none" +
+           (same_file ? "; pass --short-keyspace-revisions on all of them, or on none" : "");
   }
   return "peer " + settings_.peers[number - 1] + " (" + peer.info.node_id +
          ") has different settings; " + describe_difference(*peer.settings, settings_) +

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "cluster/job_blockers.h"
+#include "cluster/member_encryption.h"
 #include "cluster/split_view.h"
 #include "control/membership.h"
 #include "rebuild/rebuild_job.h"
@@ -35,6 +36,9 @@ json::array warnings_of(const Job& job, const ControlState& state, const Schedul
     const Member* member = state.member(number);
     if (!member || !member->belongs() || node.bootstrap_warning.empty()) continue;
     out.emplace_back(member->node_id + ": " + node.bootstrap_warning);
+  }
+  if (latest->seen.plaintext_members.contains(job.member)) {
+    out.emplace_back(state.member(job.member)->node_id + " " + kPlaintextWarning);
   }
   return out;
 }

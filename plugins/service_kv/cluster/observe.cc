@@ -84,6 +84,7 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
   Observations out;
   out.at_ns = now_ns;
   if (!view.topology) return out;
+  out.plaintext_members = view.plaintext_members;
   for (uint32_t group = 0; group < view.topology->groups(); ++group) {
     ObservedGroup& seen = out.groups.emplace_back();
     if (view.topology->map.is_gone(group)) continue;
@@ -113,6 +114,7 @@ Observations observe(const ClusterView& view, uint64_t now_ns) {
   presume_forked_children(*view.topology->control, &out);
   for (const auto& [number, report] : view.reports) {
     add_replica_states(*view.topology, report, &out);
+    out.has_shard_below_floor = out.has_shard_below_floor || report.leads_shard_below_floor;
     out.heard.insert(number);
     out.heard.insert(report.linked.begin(), report.linked.end());
     out.moved.insert(report.moved.begin(), report.moved.end());

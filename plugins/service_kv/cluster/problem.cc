@@ -156,6 +156,10 @@ constexpr ProblemKind kProblemKinds[] = {
     {ProblemCode::keys_unavailable, "encryption.keys_unavailable", kCritical,
      "Keep the node running. Make the old or a new master key available, then rotate the keys.",
      kOnClient, "greyctl encryption rotate"},
+    {ProblemCode::member_plaintext, "encryption.node_off", kWarning,
+     "Set security.encryption.key_provider, restart one node at a time, and rewrite the files. "
+     "greyctl cluster set require_encryption=true then refuses nodes without it.",
+     kOnClient, "greyctl encryption status", kStopsNode},
     {ProblemCode::rebuild_blocked, "members.rebuild_blocked", kWarning,
      "Start the node that is down, or remove the stated obstacle. The rebuild then continues "
      "automatically.",

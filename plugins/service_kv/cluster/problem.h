@@ -54,6 +54,7 @@ enum class ProblemCode {
   config_reload,
   config_restart,
   keys_unavailable,
+  member_plaintext,
   rebuild_blocked,
   loop_blocked,
   loop_disk_wait,

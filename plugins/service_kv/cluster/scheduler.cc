@@ -9,6 +9,7 @@
 #include "layout/keyspace_levels.h"
 #include "layout/outages.h"
 #include "layout/placement.h"
+#include "layout/short_revisions.h"
 #include "rebuild/rebuild_job.h"
 #include "reserved/stray_scan.h"
 #include "runtime/loops.h"
@@ -30,6 +31,13 @@ constexpr uint64_t kGossipKeyPeriodNs = 30 * 24 * 3600 * uint64_t{1'000'000'000}
 
 bool comes_or_goes(const std::pair<const uint32_t, Member>& each) {
   return each.second.state == MemberPhase::joining || each.second.state == MemberPhase::draining;
+}
+
+// Whether the keyspaces have short revisions from the start.
+bool starts_short(const GenesisRecord& record, bool is_new) {
+  const RestoredFrom& restored = record.settings.restored;
+  if (restored.begin_index == 0) return is_new;
+  return restored.has_short_revisions && record.revisions.lead == 0;
 }
 
 // The steps of a small split follow each other quickly. Returns 0 if no split job needs a look.
@@ -61,6 +69,7 @@ struct Scheduler::Look {
     wanted = *state;
     advance_members(&wanted, seen, silent_since_ns, now_ms);
     advance_level(&wanted, seen, now_ms);
+    advance_keyspace_revisions(&wanted, seen);
     advance_gossip_keys(&wanted, seen, gossip_keys, now_ms);
     outages.see(wanted, seen);
     advance_rebuilds(&wanted, seen, outages, now_ms);
@@ -179,7 +188,10 @@ Async<> Scheduler::found(const ClusterView& view) {
   const bool splits = genesis_->is_new() && common >= kSplitLevel;
   const bool rebuilds = genesis_->is_new() && common >= kRebuildLevel &&
                         why_members_are_fixed(shared_->consensus).empty();
-  const auto as_founded = [common, splits, rebuilds](ControlState* state) {
+  const bool is_short =
+      common >= kKeyspaceExtensionsLevel && starts_short(topology_->record, genesis_->is_new());
+  const auto as_founded = [common, splits, rebuilds, is_short](ControlState* state) {
+    if (is_short) adopt_short_revisions(state);
     if (common > state->cluster.level) state->cluster.next_level = common;
     if (splits) {
       state->settings[kSplitSize.name] = std::to_string(kNewClusterSplitSize);

@@ -89,6 +89,7 @@ Async<> WipedMembers::probe(uint32_t number, std::string address) {
              " restarted with an empty data directory; it rejoins as a new member in ",
              wiped_after_ns_ / 1'000'000'000, " s");
   }
+  blank.node = node;  // a restart with the same directory may have enabled encryption
   if (scope_.now_ns() < blank.since_ns + wiped_after_ns_) co_return;
   if (co_await scheduler_->look_anew()) judge(number);
 }
@@ -99,6 +100,7 @@ void WipedMembers::judge(uint32_t number) {
   if (blank == blank_.end() || !latest) return;
   std::string why = why_members_are_fixed(shared_->consensus);
   if (why.empty()) why = why_not_readmit(*topology_->control, latest->seen, number);
+  if (why.empty()) why = refuse_plaintext_newcomer(*topology_->control, blank->second.node);
   if (why.empty()) return readmit(number, blank->second.node);
   if (why == blank->second.told) return;
   blank->second.told = why;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "control/membership.h"
+#include "layout/short_revisions.h"
 
 namespace grey::kv {
 
@@ -71,6 +72,14 @@ void advance_level(ControlState* state, const Observations& seen, uint64_t now_m
     if (job.kind == JobKind::finalize && job.state == JobState::running) {
       end_job(&job, JobState::done, "", now_ms);
     }
+  }
+}
+
+void advance_keyspace_revisions(ControlState* state, const Observations& seen) {
+  const bool was_recovered = state->cluster.epoch != 0 || seen.epoch != 0;
+  if (state->cluster.level >= kKeyspaceExtensionsLevel && seen.has_shard_below_floor &&
+      !was_recovered) {
+    adopt_short_revisions(state);
   }
 }
 

@@ -22,6 +22,9 @@ std::string why_not_finalize(const ControlState& state, const Observations& seen
 // The second phase, once every node has taken the first; ends its job.
 void advance_level(ControlState* state, const Observations& seen, uint64_t now_ms);
 
+// Adopts short keyspace revisions if the level allows them, and no shard has ever jumped.
+void advance_keyspace_revisions(ControlState* state, const Observations& seen);
+
 // While a higher level is being prepared: the names of those that have not done so.
 std::vector<std::string> without_next_level(const ControlState& state, const Observations& seen);
 

@@ -7,6 +7,8 @@
 
 #include "control/quorum_check.h"
 #include "control/what_if.h"
+#include "grey/peer_encryption.h"
+#include "layout/required_encryption.h"
 
 namespace grey::kv {
 namespace {
@@ -132,7 +134,15 @@ Newcomer newcomer_of(const PeerInfo& info) {
   out.api_address = info.api_address;
   out.gossip_address = info.gossip_address;
   out.zone = info.zone;
+  out.encrypts = info.encryption == kPeerEncryptionOn;
   return out;
+}
+
+std::string refuse_plaintext_newcomer(const ControlState& state, const Newcomer& newcomer) {
+  if (newcomer.encrypts || !requires_encryption(state)) return "";
+  return newcomer.node_id +
+         " does not encrypt its data, but the cluster has require_encryption; set its "
+         "security.encryption.key_provider, and restart it";
 }
 
 Job* running_job(ControlState* state, JobKind kind, std::string_view subject) {
@@ -196,7 +206,7 @@ std::string refuse_newcomer(const ControlState& state, const Newcomer& newcomer,
   if (belonging >= kMaxMembers) {
     return "a cluster has at most " + std::to_string(kMaxMembers) + " members";
   }
-  return "";
+  return refuse_plaintext_newcomer(state, newcomer);
 }
 
 Member& admit(ControlState* state, const Newcomer& newcomer, const std::string& address, Job* job,

@@ -22,9 +22,12 @@ struct Newcomer {
   std::string api_address;
   std::string gossip_address;
   std::string zone;
+  bool encrypts = false;  // its data at rest
 };
 
 Newcomer newcomer_of(const PeerInfo& info);
+// Empty, or why require_encryption excludes it.
+std::string refuse_plaintext_newcomer(const ControlState& state, const Newcomer& newcomer);
 
 // The running job of this kind about this subject; null: there is none.
 Job* running_job(ControlState* state, JobKind kind, std::string_view subject);

@@ -73,10 +73,13 @@ struct Observations {
   std::vector<ObservedGroup> groups;       // by group
   std::map<uint32_t, ObservedNode> nodes;  // by number; members that did not report are missing
   std::set<uint32_t> heard;  // nodes that reported, or to which one that did has a link
+  std::set<uint32_t> plaintext_members;  // if others encrypt their data
   // Members that answer at another address than the control state has, by number.
   std::map<uint32_t, std::string> moved;
   // Of the control group's term. The control state has a lower one while a recovery is applied.
   uint64_t epoch = 0;
+  // A restore or a lossy repair moves every shard to the revision floor, so neither has happened.
+  bool has_shard_below_floor = false;
   bool has_durable_engine = false;  // on this node; false until its first flush
 };
 

@@ -30,6 +30,21 @@ constexpr uint64_t revision_floor(uint64_t wall_ms, uint64_t lead) {
   return elapsed_ms < (kFloorLimit - base) / kFloorPerMs ? base + elapsed_ms * kFloorPerMs : base;
 }
 
+// Keyspaces have a floor of their own, which stays below 10^14 until 2071: Lua's JSON encoders
+// write only 14 digits. It rises by 64 per millisecond.
+inline constexpr uint64_t kLowestShortFloor = uint64_t{1} << 40;
+inline constexpr uint64_t kShortFloorDivisor = 16;
+
+// The short floor at the time of a shard's jump to `revision`.
+constexpr uint64_t shortened_floor(uint64_t revision) {
+  if (revision < kLowestFloor) return revision;
+  return kLowestShortFloor + (revision - kLowestFloor) / kShortFloorDivisor;
+}
+
+constexpr uint64_t short_floor(uint64_t wall_ms) {
+  return shortened_floor(revision_floor(wall_ms, 0));
+}
+
 // A floor that is not above a known revision shows a wrong clock. The jump is then constant.
 constexpr uint64_t revision_after_loss(uint64_t known, uint64_t floor) {
   return floor > known ? floor : known + kRevisionJump;
@@ -49,11 +64,18 @@ struct RevisionStart {
 };
 
 // A lead is measured at the time of the backup, so that each repeated restore starts higher.
-constexpr RevisionStart revisions_after_restore(const RestoredRevisions& from, uint64_t now_ms) {
+constexpr uint64_t lead_after_restore(const RestoredRevisions& from) {
   const uint64_t floor_then = revision_floor(from.taken_ms, 0);
   const uint64_t known = std::max(from.highest, from.minimum);
-  const uint64_t lead = known > floor_then ? known - floor_then : 0;
-  const uint64_t first = revision_after_loss(known, revision_floor(now_ms, lead));
+  if (known > floor_then) return known - floor_then;
+  // With any lead, keyspaces use the shards' floor, which satisfies this minimum.
+  return from.minimum > short_floor(from.taken_ms) ? 1 : 0;
+}
+
+constexpr RevisionStart revisions_after_restore(const RestoredRevisions& from, uint64_t now_ms) {
+  const uint64_t known = std::max(from.highest, from.minimum);
+  const uint64_t first =
+      revision_after_loss(known, revision_floor(now_ms, lead_after_restore(from)));
   const uint64_t floor_now = revision_floor(now_ms, 0);
   return {first, first > floor_now ? first - floor_now : 0};
 }

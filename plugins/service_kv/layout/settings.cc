@@ -10,6 +10,7 @@ namespace {
 
 constexpr uint32_t kMaxPeers = 1024;
 constexpr uint64_t kMaxAddressBytes = 300;
+constexpr uint64_t kShortRevisionsBit = uint64_t{1} << 63U;  // in the begin index
 
 uint32_t positive(int64_t value) {
   return static_cast<uint32_t>(std::clamp<int64_t>(value, 1, kSlots));
@@ -52,7 +53,8 @@ std::string data_of(const ClusterSettings& settings) {
     id += kDigits[settings.restored.backup[i] >> 4];
     id += kDigits[settings.restored.backup[i] & 15];
   }
-  return "the data of snapshot " + id;
+  return "the data of snapshot " + id +
+         (settings.restored.has_short_revisions ? " (short keyspace revisions)" : "");
 }
 
 ClusterSettings read_settings(ConfigView* config) {
@@ -101,13 +103,15 @@ void encode_settings(const ClusterSettings& settings, VectorWriter* writer) {
 
 void encode_restored(const RestoredFrom& restored, VectorWriter* writer) {
   writer->raw({restored.backup.data(), restored.backup.size()});
-  writer->number(restored.begin_index);
+  writer->number(restored.begin_index | (restored.has_short_revisions ? kShortRevisionsBit : 0));
 }
 
 bool decode_restored(WireReader* reader, RestoredFrom* out) {
   const ByteView backup = reader->raw(out->backup.size());
   if (reader->ok()) std::copy_n(backup.data, backup.size, out->backup.begin());
-  out->begin_index = reader->number<uint64_t>();
+  const auto marked_index = reader->number<uint64_t>();
+  out->begin_index = marked_index & ~kShortRevisionsBit;
+  out->has_short_revisions = marked_index != out->begin_index;
   return reader->ok() && out->begin_index != 0;
 }
 

@@ -16,6 +16,7 @@ namespace grey::kv {
 struct RestoredFrom {
   std::array<uint8_t, 16> backup{};
   uint64_t begin_index = 0;  // of the restored partitions, in term kBeginTerm; 0: no backup
+  bool has_short_revisions = false;  // see layout/short_revisions.h
 
   bool operator==(const RestoredFrom&) const = default;
 };

@@ -21,6 +21,8 @@ constexpr uint8_t kProblemIdsMarker = 1;  // cannot begin a JSON text
 constexpr size_t kMaxProblemIds = 8;      // per group
 // Likewise. It is sent only once a split has been planned.
 constexpr char kSplitsTopic[] = "kv.splits";
+// Likewise, with only the marker as its text.
+constexpr char kBelowFloorTopic[] = "kv.below_floor";
 constexpr uint8_t kHasInheritedFlag = 1;
 constexpr uint8_t kIsForkingFlag = 2;
 
@@ -146,7 +148,9 @@ void encode_notices(const NodeReport& report, VectorWriter* writer) {
   };
   std::vector<NodeNotice> facts = {
       {NoticeKind::fact, kProblemIdsTopic, encode_problem_ids(report.groups)},
-      {NoticeKind::fact, kSplitsTopic, encode_split_reports(report.groups)}};
+      {NoticeKind::fact, kSplitsTopic, encode_split_reports(report.groups)},
+      {NoticeKind::fact, kBelowFloorTopic,
+       std::string(report.leads_shard_below_floor ? 1 : 0, kProblemIdsMarker)}};
   std::erase_if(facts, [](const NodeNotice& fact) { return fact.text.empty(); });
   const size_t extra = facts.size();
   const size_t count = std::min(report.notices.size(), kMaxNotices - extra);
@@ -239,6 +243,10 @@ bool decode_report(ByteView bytes, NodeReport* out) {
     if (kind > static_cast<uint8_t>(NoticeKind::fact)) return false;
     if (topic == kSplitsTopic) {
       decode_split_reports(reader.bytes(), &out->groups);
+      continue;
+    }
+    if (topic == kBelowFloorTopic) {
+      out->leads_shard_below_floor = !reader.text().empty();
       continue;
     }
     if (topic == kProblemIdsTopic) {

@@ -69,6 +69,7 @@ struct GroupReport {
   std::string waits_for;  // of a leader: why the group is not yet where it should be; ""
   std::vector<ReplicaReport> replicas;  // of a leader only
   SplitReport split = {};
+  bool is_below_floor = false;  // it leads a shard that has never jumped; not sent
 };
 
 struct NodeNotice {
@@ -93,6 +94,7 @@ struct NodeReport {
   std::string api_address;
   std::string gossip_address;
   std::string zone;
+  bool leads_shard_below_floor = false;  // reported only until the cluster has short revisions
   std::vector<GroupReport> groups;  // with a replica here, in order of group
   std::vector<NodeNotice> notices;
 };

@@ -54,7 +54,7 @@ void AppliedTxns::invalidate() {
     if (lock->skipped_timer != 0) observer_->machine_timed(lock->skipped_timer);
   }
   known_ = reading_ = marked_ = changed_ = false;
-  table_ = {};
+  set_floor_lead(std::exchange(table_, {}).floor_lead);
   added_.clear();
   released_.clear();
   open_bytes_ = added_bytes_ = 0;
@@ -83,6 +83,7 @@ void AppliedTxns::read_ended(uint64_t number, Status status, TxnTable table) {
   reading_ = false;
   known_ = status.ok();
   if (known_) {
+    table.floor_lead = table_.floor_lead;
     table_ = std::move(table);
     for (auto& [id, lock] : table_.locks) {
       lock->since_ns = now_ns;

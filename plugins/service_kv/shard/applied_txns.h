@@ -63,6 +63,7 @@ class AppliedTxns final : public MachinePart, private Task {
   // Sets TxnTable::tracked_since, which must be 0.
   void track_erases(uint64_t revision);
   void set_revision_offset(uint64_t offset);
+  void set_floor_lead(uint64_t lead) { table_.floor_lead = lead; }
   void set_split(SplitState split);
   // Raises TxnTable::intact_since.
   void note_loss(uint64_t revision);

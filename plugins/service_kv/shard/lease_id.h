@@ -41,17 +41,26 @@ inline LeaseId lease_id_at(const uint8_t* bytes) {
   return read_lease_id(&reader);
 }
 
-inline LeaseId make_lease_id(uint16_t slot, uint32_t ttl_ms, uint64_t random, uint16_t random_too) {
+// A TTL that exceeds 32 bits, as only a keyspace's can, is rounded up to seconds. The two bits
+// above the slot are then 1 plus the high bits of that number.
+inline constexpr uint32_t kLeaseSlotBits = 14;
+inline constexpr uint64_t kLongLeaseUnitMs = 1000;
+
+inline LeaseId make_lease_id(uint16_t slot, uint64_t ttl_ms, uint64_t random, uint16_t random_too) {
+  const bool is_long = ttl_ms > UINT32_MAX;
+  const uint64_t ttl = is_long ? (ttl_ms - 1) / kLongLeaseUnitMs + 1 : ttl_ms;
+  const uint64_t high_bits = is_long ? 1 + (ttl >> 32U) : 0;
   LeaseId id{};
   WireMemory memory(id.data());
   WireWriter writer(&memory);
-  writer.number(slot);
-  writer.number(ttl_ms);
+  writer.number(static_cast<uint16_t>(slot | high_bits << kLeaseSlotBits));
+  writer.number(static_cast<uint32_t>(ttl));
   writer.number(random);
   writer.number(random_too);
   return id;
 }
 
+// Modulo kSlots, it is the home slot.
 inline uint16_t lease_slot(const LeaseId& id) {
   return WireReader(view_of_lease(id)).number<uint16_t>();
 }
@@ -64,7 +73,10 @@ inline uint64_t lease_nonce(const LeaseId& id) {
 
 // 0 for kNoLease.
 inline uint64_t lease_ttl_ms(const LeaseId& id) {
-  return WireReader({id.data() + sizeof(uint16_t), sizeof(uint32_t)}).number<uint32_t>();
+  WireReader reader(view_of_lease(id));
+  const uint64_t high_bits = uint64_t{reader.number<uint16_t>()} >> kLeaseSlotBits;
+  const uint64_t ttl = reader.number<uint32_t>();
+  return high_bits == 0 ? ttl : ((high_bits - 1) << 32U | ttl) * kLongLeaseUnitMs;
 }
 
 }  // namespace grey::kv

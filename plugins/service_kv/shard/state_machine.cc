@@ -160,8 +160,9 @@ void KvMachine::enter_term(const CommittedEntry& entry) {
   const uint64_t epoch = epoch_of(entry.term);
   if (epoch <= epoch_of(previous_term) || engine_.partition() == kControlGroup) return;
   if (entry.term < floor_term_of(epoch) && txns_.table().revision_offset == 0) return;
-  const uint64_t next = revision_after_loss(revision(previous_term, entry.index - 1),
-                                            revision_floor(entry.timestamp_ms, floor_lead_));
+  const uint64_t next =
+      revision_after_loss(revision(previous_term, entry.index - 1),
+                          revision_floor(entry.timestamp_ms, txns_.table().floor_lead));
   txns_.set_revision_offset(next - revision_at(entry.term, entry.index));
   txns_.note_loss(next);
   keyspaces_.note_change();

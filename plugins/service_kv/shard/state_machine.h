@@ -97,7 +97,7 @@ class KvMachine final : public StateMachine, private StateSize, private BatchOwn
   // Of a view that has just been opened. Nothing while the offset is loading or changing.
   std::optional<uint64_t> revision_of(AppliedState view) const;
   // The cluster's RevisionStart::lead. Call it before the first apply().
-  void set_floor_lead(uint64_t lead) { floor_lead_ = lead; }
+  void set_floor_lead(uint64_t lead) { txns_.set_floor_lead(lead); }
 
   // A split has created the group. Call it before the first apply().
   void set_child() { is_child_ = true; }
@@ -157,7 +157,6 @@ class KvMachine final : public StateMachine, private StateSize, private BatchOwn
 
   AppliedState applied_;
   uint64_t position_ = revision_at(applied_.term, applied_.index);
-  uint64_t floor_lead_ = 0;
   bool is_child_ = false;
   bool intake_is_written_ = false;
   MachineObserver* observer_;

@@ -25,6 +25,7 @@ struct TxnTable {
   SplitState split;  // likewise
   // The revision at which the shard continued after it last lost history; 0: it has lost none.
   uint64_t intact_since = 0;
+  uint64_t floor_lead = 0;  // the cluster's RevisionStart::lead; not stored
 
   // Decodes and indexes it. There must be no lock with this id.
   Status add_lock(const TxnId& id, std::string record);

@@ -98,6 +98,7 @@ Status LogReplay::group(const GroupRemains* remains) noexcept {
     machine_ = std::make_unique<KvMachine>(loop, storage_, remains->group,
                                            AppliedState{applied_, state.applied_term},
                                            static_cast<MachineObserver*>(this));
+    machine_->set_floor_lead(topology_.record.revisions.lead);
     if (topology_.map.parent_of(remains->group) != 0) machine_->set_child();
     done->complete(ok_status());
   });

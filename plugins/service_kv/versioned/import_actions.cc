@@ -9,6 +9,7 @@
 #include "shard/versioned/keyspace_upkeep.h"
 #include "versioned/import_batch.h"
 #include "versioned/keyspace_admin.h"
+#include "versioned/keyspace_call.h"
 
 namespace grey::kv {
 namespace {
@@ -60,7 +61,10 @@ Document check_import(const RouterShared& shared, const KeyspaceAction& keyspace
   const std::string problem =
       import_size_problem(shared, *keyspace.router, keyspace.root(), limit, sizes);
   if (!problem.empty()) return unsafe(problem);
-  return json_document(boost::json::object{{"max_batch_bytes", limit}});
+  const uint64_t max_ttl_ms =
+      has_keyspace_extensions(*keyspace.router) ? kMaxKeyspaceLeaseTtlMs : kMaxVersionedLeaseTtlMs;
+  return json_document(
+      boost::json::object{{"max_batch_bytes", limit}, {"max_lease_ttl_s", max_ttl_ms / 1000}});
 }
 
 HandlerResult decide_clearing(const KeyspaceAction& keyspace, int64_t fence,

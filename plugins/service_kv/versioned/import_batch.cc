@@ -13,16 +13,20 @@ namespace grey::kv {
 namespace {
 
 constexpr size_t kNamedKeyCharacters = 128;
+constexpr uint32_t kMsPerSecond = 1000;
 
-const char* read_imported_lease(const action::ImportedLease& lease, KvVersionedOperation* out) {
-  constexpr int64_t kMsPerSecond = 1000;
+const char* imported_ttl_problem(const Router& router, int64_t ttl_s) {
+  const auto seconds = static_cast<uint64_t>(std::max<int64_t>(ttl_s, 1));
+  return keyspace_ttl_problem(router, std::min(seconds, kMaxKeyspaceLeaseTtlMs) * kMsPerSecond);
+}
+
+const char* read_imported_lease(const Router& router, const action::ImportedLease& lease,
+                                KvVersionedOperation* out) {
   const int64_t ttl_s = lease.ttl_s.value;
   out->verb = KvVersionedVerb::grant;
   out->lease = lease.id.value;
-  if (out->lease == 0 || ttl_s < 1 ||
-      ttl_s > static_cast<int64_t>(kMaxVersionedLeaseTtlMs) / kMsPerSecond) {
-    return R"(a lease needs an "id", and a "ttl_s" from 1 to 4294967)";
-  }
+  if (out->lease == 0 || ttl_s < 1) return R"(a lease needs an "id" and a positive "ttl_s")";
+  if (const char* problem = imported_ttl_problem(router, ttl_s)) return problem;
   out->number = ttl_s * kMsPerSecond;
   if (lease.start) out->flags = kKvKeepLease;
   return nullptr;
@@ -84,7 +88,7 @@ std::string encode_import_batch(const RouterShared& shared, const Router& router
     KvVersionedOperation& operation = operations.emplace_back();
     // Other clients' leases must not stop a restore that has already erased the keyspace.
     operation.limit = batch.restore ? UINT64_MAX : shared.max_leases;
-    const char* problem = read_imported_lease(lease, &operation);
+    const char* problem = read_imported_lease(router, lease, &operation);
     if (!problem) problem = keyspace_size_problem(router, root, operation);
     if (problem) return "lease " + std::to_string(operation.lease) + ": " + problem;
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
+#include "layout/short_revisions.h"
 #include "request/keyspace_read.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "txn/level_wait.h"
@@ -20,7 +21,7 @@ constexpr char kKeyspacesNeedLevel[] =
 constexpr char kResultDropped[] =
     "the write was applied, but other clients hold the memory that its result needs";
 
-const char* keyspace_message(KvCode code) {
+const char* keyspace_message(KvCode code, bool is_read) {
   if (code == kRevisionCompacted) return "the revision has been compacted";
   if (code == kFutureRevision) return "the keyspace has not reached the revision";
   if (code == kNoKeyspace) return "no such keyspace; see greyctl etcd keyspace list";
@@ -28,6 +29,10 @@ const char* keyspace_message(KvCode code) {
   if (code == kLeaseExists) return "the lease already exists";
   if (code == kKeyspaceInactive)
     return "the keyspace is being restored, imported or deleted; see greyctl doctor";
+  if (code == KvCode::too_large && is_read) {
+    return "the result is too large; read a smaller range, or set a limit. Only a read in "
+           "ascending key order, outside a transaction, may exceed 48 MiB";
+  }
   if (code == KvCode::too_large) {
     return "the request covers too many keys or bytes; nothing was written. Use smaller "
            "ranges: a request that writes may cover 10000 keys and 32 MiB";
@@ -109,7 +114,8 @@ class KeyspaceAttempts {
   // Whether a compaction has passed the revision that a read has chosen itself.
   bool was_overtaken(const KvKeyspaceStatus& status) const {
     KeyspaceCommand command;
-    return is_read() && decode_keyspace_command(call_.command.view(), &command) &&
+    return is_read() && head_.verb != kSkipUnchanged &&
+           decode_keyspace_command(call_.command.view(), &command) &&
            std::ranges::none_of(command.operations, [&status](const KvVersionedOperation& each) {
              return each.verb == KvVersionedVerb::range && each.number > 0 &&
                     each.number < status.compacted;
@@ -125,6 +131,8 @@ class KeyspaceAttempts {
   // A write cannot be repeated with more memory, so it first reserves what it will probably need.
   void prepare_write(uint64_t result_bytes) {
     if (level() >= kKeyspaceLimitsLevel) {
+      call_.limits.tracks_deletions = has_keyspace_extensions(*router_);
+      call_.limits.has_short_revisions = has_short_revisions(*router_->current_topology()->control);
       call_.command = with_limits(call_.command.view(), call_.limits);
       head_ = keyspace_command_head(call_.command.view());
     }
@@ -192,7 +200,7 @@ Async<> run_keyspace_call(Router* router, KeyspaceCall call, KeyspaceDone done) 
       // The client may know the revision from a replica that is ahead of this one.
       call.consistency = KvConsistency::linearizable;
     } else if (reply.code != kRevisionCompacted || !attempts.was_overtaken(reply.state.status)) {
-      reply.message = keyspace_message(reply.code);
+      reply.message = keyspace_message(reply.code, attempts.is_read());
       if (attempts.is_read()) reply.leader = sent->read_as<KeyspaceReadProgress>().leader;
       if (reply.code == kKeyspaceInactive) reply.code = KvCode::starting;
       co_return done(reply);
@@ -208,7 +216,7 @@ void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done) {
   const KvVersionedVerb verb = keyspace_command_head(call.command.view()).verb;
   // The feeds and the janitor bound their own calls.
   const bool has_priority = verb == kReadChanges || verb == kTrimKeyspace ||
-                            verb == kListKeyspaces ||
+                            verb == kListKeyspaces || verb == kSkipUnchanged ||
                             (verb == KvVersionedVerb::keep_alive && router->has_reserve());
   if (code == KvCode::ok || (code == KvCode::busy && has_priority)) {
     return router->calls()->spawn(run_keyspace_call(router, std::move(call), std::move(done)));
@@ -229,6 +237,17 @@ Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number
   return encode_keyspace_command(root, {&operation, 1});
 }
 
+bool has_keyspace_extensions(const Router& router) {
+  return router.current_topology()->control->cluster.level >= kKeyspaceExtensionsLevel;
+}
+
+const char* keyspace_ttl_problem(const Router& router, uint64_t ttl_ms) {
+  if (ttl_ms > kMaxKeyspaceLeaseTtlMs) return "a lease's TTL exceeds 9000000000 s";
+  if (ttl_ms <= kMaxVersionedLeaseTtlMs || has_keyspace_extensions(router)) return nullptr;
+  return "a lease's TTL exceeds 49 days, the limit below feature level 6; upgrade all nodes, then "
+         "run greyctl cluster finalize";
+}
+
 // The records of the history are larger than the key and the value.
 const char* keyspace_size_problem(const Router& router, std::string_view root,
                                   const KvVersionedOperation& operation) {
@@ -242,9 +261,14 @@ const char* keyspace_size_problem(const Router& router, std::string_view root,
   ByteView key = operation.key;
   if (operation.verb == KvVersionedVerb::range && text_of(key).ends_with('\0')) --key.size;
   if (!fits(key) || !fits(operation.end)) return "a key exceeds limits.key";
-  const bool value_fits = operation.value.size <= kMaxVersionedValueBytes &&
-                          operation.value.size + kValueMarginBytes <= router.max_value_bytes();
-  return value_fits ? nullptr : "a value exceeds 4 MiB or limits.value";
+  const uint64_t value_bytes = operation.value.size;
+  if (value_bytes > kMaxVersionedValueBytes && !has_keyspace_extensions(router)) {
+    return "a value exceeds 4 MiB, the limit below feature level 6; upgrade all nodes, then run "
+           "greyctl cluster finalize";
+  }
+  if (value_bytes > kMaxKeyspaceValueBytes) return "a value exceeds 12 MiB";
+  const bool value_fits = value_bytes + kValueMarginBytes <= router.max_value_bytes();
+  return value_fits ? nullptr : "a value exceeds limits.value, less 64 bytes";
 }
 
 }  // namespace grey::kv

@@ -36,6 +36,10 @@ Async<const KeyspaceReply*> ask_keyspace(Router* router, KeyspaceCall call);
 // A command of one operation without keys.
 Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number = 0);
 
+// Whether the cluster is at kKeyspaceExtensionsLevel.
+bool has_keyspace_extensions(const Router& router);
+// Why a lease cannot have this TTL, which is positive, or null.
+const char* keyspace_ttl_problem(const Router& router, uint64_t ttl_ms);
 // Why a key or a value is too large for a keyspace, or null.
 const char* keyspace_size_problem(const Router& router, std::string_view root,
                                   const KvVersionedOperation& operation);

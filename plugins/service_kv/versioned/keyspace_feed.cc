@@ -59,6 +59,8 @@ void KeyspaceFeed::add(KeyspaceWatch* watch) {
 void KeyspaceFeed::remove(KeyspaceWatch* watch) {
   pause(watch->follower());
   watches_.erase(watch->follower()->number);
+  overtaken_.erase(watch->follower()->number);
+  unchecked_.erase(watch->follower()->number);
   index_.remove(&watch->keys(), watch->follower()->number);
 }
 
@@ -190,7 +192,12 @@ bool KeyspaceFeed::serve_lagging(const Read& read, const KeyspaceReply& reply) {
   } else if (ends_keyspace_watch(reply.code)) {
     for (const auto& group : lagging_.take(read.after, read.after + 1)) {
       for (const auto& watch : members_of(*group)) {
-        watch->end(reply.code, reply.message, reply.state.status);
+        if (reply.code != kRevisionCompacted) {
+          watch->end(reply.code, reply.message, reply.state.status);
+        } else if (watch->follower()->group == group.get()) {  // it may have ended meanwhile
+          group->remove(watch->follower());
+          check_overtaken(watch.get(), reply.state.status);
+        }
       }
     }
   }

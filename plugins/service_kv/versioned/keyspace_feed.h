@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -43,6 +44,10 @@ class KeyspaceFeed : public std::enable_shared_from_this<KeyspaceFeed> {
   void remove(KeyspaceWatch* watch);
   void pause(Follower* follower);
   void resume(Follower* follower, bool is_new = false);
+  // For a paused watch whose next revision is compacted. It resumes if it has missed nothing, and
+  // otherwise ends, possibly inside this call.
+  void check_overtaken(KeyspaceWatch* watch, const KvKeyspaceStatus& status);
+  bool is_overtaken(const Follower& follower) const { return overtaken_.contains(follower.number); }
   bool is_live(const Follower& follower) const { return follower.group == &live_; }
 
  private:
@@ -63,6 +68,8 @@ class KeyspaceFeed : public std::enable_shared_from_this<KeyspaceFeed> {
   // False if the read has achieved nothing.
   bool serve_lagging(const Read& read, const KeyspaceReply& reply);
   Async<> release_when_due();
+  Async<> serve_overtaken();
+  Async<> skip_unchanged_history(uint64_t number);
 
   void deliver(std::span<WatchGroup* const> groups, const Read& read, const EventPage& page);
   void note_status(const KvKeyspaceStatus& status);
@@ -83,6 +90,9 @@ class KeyspaceFeed : public std::enable_shared_from_this<KeyspaceFeed> {
   WatchGroup live_;
   int64_t live_from_ = 0;  // the live group's position after the page that it is being offered
   LaggingGroups lagging_;
+  std::set<uint64_t> overtaken_;  // by number; in no group
+  std::set<uint64_t> unchecked_;  // those of them for which no read has begun
+  uint32_t running_checks_ = 0;
   bool is_polling_ = false;
   bool is_reading_ = false;
 };

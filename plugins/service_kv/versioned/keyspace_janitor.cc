@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "layout/short_revisions.h"
 #include "runtime/loops.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "versioned/keyspace_call.h"
@@ -60,7 +61,8 @@ class KeyspaceJanitor::LoopJanitor {
       if (!replica->owns_slots() || (!replica->leads() && !replica->caught_up())) continue;
       Visit& last = visits_[group];
       const Stamp stamp{replica->leads() ? replica->status().term : 0,
-                        replica->machine()->keyspaces().generation(), level()};
+                        replica->machine()->keyspaces().generation(), level(),
+                        has_short_revisions(*router_->current_topology()->control)};
       if (last.is_running || (last.stamp == stamp && !is_due(last))) continue;
       last = {stamp, loop()->now_ns(), UINT64_MAX};
       router_->calls()->spawn(visit_shard(group));
@@ -68,8 +70,9 @@ class KeyspaceJanitor::LoopJanitor {
   }
 
  private:
-  // The shard's term if this node leads it, AppliedKeyspaces::generation(), and the feature level.
-  using Stamp = std::tuple<uint64_t, uint64_t, uint32_t>;
+  // The shard's term if this node leads it, AppliedKeyspaces::generation(), the feature level, and
+  // whether the cluster has short revisions.
+  using Stamp = std::tuple<uint64_t, uint64_t, uint32_t, bool>;
   struct Visit {
     Stamp stamp;
     uint64_t started_ns = 0;
@@ -88,6 +91,12 @@ class KeyspaceJanitor::LoopJanitor {
   bool exceeds_limit(const std::string& root, uint64_t history_bytes) const {
     const uint64_t limit = history_limit(root);
     return limit != 0 && history_bytes > limit;
+  }
+  // Any command makes a keyspace adopt the short floor.
+  bool is_outdated(const KeyspaceState& state) const {
+    return state.has_garbage() ||
+           (!state.has_short_floor && state.is_below_short_floor(wall_ms()) &&
+            has_short_revisions(*router_->current_topology()->control));
   }
   bool is_due(const Visit& last) const {
     return wall_ms() >= last.due_ms ||
@@ -146,7 +155,7 @@ class KeyspaceJanitor::LoopJanitor {
       const uint64_t due_ms =
           ages ? state.oldest_ms + retention_ms_ + retention_ms_ / kCompactionSteps : UINT64_MAX;
       visit.due_ms = std::min(visit.due_ms, due_ms);
-      if (is_too_large || due_ms <= wall_ms() || (visit.is_by_leader() && state.has_garbage())) {
+      if (is_too_large || due_ms <= wall_ms() || (visit.is_by_leader() && is_outdated(state))) {
         jobs.push_back(trim(group, root));
       }
       if (visit.is_by_leader() && item.version == 0 && state.phase == KeyspacePhase::active &&

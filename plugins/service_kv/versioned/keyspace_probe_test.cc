@@ -84,9 +84,11 @@ TEST(KeyspaceTermTest, JumpsWithTheRevisionAfterLostHistory) {
     const ValueRecord record{state.written, 0, view_of(value)};
     std::string bytes(record.encoded_bytes(), '\0');
     encode_value_record(record, reinterpret_cast<uint8_t*>(bytes.data()));
-    ASSERT_TRUE(decode_keyspace_state(bytes, 0, &state));
+    ASSERT_TRUE(decode_keyspace_state(bytes, {}, &state));
     EXPECT_EQ(state.status.term, 3U);
-    ASSERT_TRUE(decode_keyspace_state(bytes, 1000, &state));
+    TxnTable recovered;
+    recovered.intact_since = 1000;
+    ASSERT_TRUE(decode_keyspace_state(bytes, recovered, &state));
     EXPECT_EQ(state.status.term, term_jumps ? 1000U : 3U);
     EXPECT_EQ(state.leader_term, 4U);
   }

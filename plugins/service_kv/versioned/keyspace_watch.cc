@@ -85,8 +85,11 @@ void KeyspaceWatch::open(std::shared_ptr<KeyspaceFeed> feed, KvKeyspaceStatus st
   resumed_ns_ = feeds_->router()->own_loop()->now_ns();
   watcher_->opened(&status);
   if (!feed_) return;
-  status.compacted = std::max(status.compacted, start_ > 1 ? created : 0);
-  if (start_ != 0 && start_ < status.compacted) return end(kRevisionCompacted, "", status);
+  if (start_ > 1 && start_ < created) {
+    status.compacted = std::max(status.compacted, created);
+    return end(kRevisionCompacted, "", status);
+  }
+  if (start_ != 0 && start_ < status.compacted) return feed_->check_overtaken(this, status);
   feed_->resume(&follower_, true);
 }
 
@@ -132,7 +135,7 @@ int64_t KeyspaceWatch::progress() const {
 }
 
 uint64_t KeyspaceWatch::silent_ms() const {
-  if (!feed_ || !follower_.group) return 0;
+  if (!feed_ || (!follower_.group && !feed_->is_overtaken(follower_))) return 0;
   const uint64_t heard_ns = std::max(resumed_ns_, feed_->heard_ns());
   return (feeds_->router()->own_loop()->now_ns() - heard_ns) / kNsPerMs;
 }

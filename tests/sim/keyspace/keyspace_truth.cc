@@ -86,7 +86,7 @@ void KeyspaceTruth::applied(uint32_t group, const CommittedEntry& entry,
   const auto root = records.find(root_);
   if (root == records.end() || !replay.is_complete() || replay.is_sealed()) return;
   kv::KeyspaceState state;
-  if (!kv::decode_keyspace_state(root->second, replay.txns().intact_since, &state)) {
+  if (!kv::decode_keyspace_state(root->second, replay.txns(), &state)) {
     return cluster_->fail("the state of the keyspace " + name_ + " is malformed");
   }
   history_checker_.applied(group, entry, state, replay);

@@ -156,7 +156,7 @@ void RangeDeleter::check_remainder(Attempt* attempt, const ShardReplay& replay) 
   if (!replay.records().contains(root)) return;  // a recovery has lost the keyspace
   const auto all = records_under(replay, root + kv::kKeyMark);
   kv::KeyspaceState state;
-  if (!kv::decode_keyspace_state(replay.records().at(root), replay.txns().intact_since, &state) ||
+  if (!kv::decode_keyspace_state(replay.records().at(root), replay.txns(), &state) ||
       std::cmp_not_equal(state.status.keys, std::distance(all.first, all.second))) {
     cluster_->fail("the keyspace " + name_ + " miscounts its keys");
   }

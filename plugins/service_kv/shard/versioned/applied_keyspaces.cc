@@ -8,6 +8,7 @@
 #include "shard/versioned/keyspace_txn.h"
 #include "shard/versioned/keyspace_upkeep.h"
 #include "shard/versioned/keyspace_writer.h"
+#include "shard/versioned/unchanged_ranges.h"
 
 namespace grey::kv {
 namespace {
@@ -31,6 +32,21 @@ Async<> run_single_verb(KeyspaceRun* run, KeyspaceWriter* writer) {
   run->reply.add(result);
 }
 
+// Whether the verb compacts only by age or size, if at all.
+bool compacts_automatically(KvVersionedVerb verb) {
+  return verb < KvVersionedVerb::compact || verb == kTrimKeyspace || verb == kEraseStep;
+}
+
+void adopt_short_floor(KeyspaceRun* run, KeyspaceWriter* writer) {
+  KeyspaceState& state = run->state;
+  if (state.has_short_floor || !run->command.has_short_revisions() ||
+      !state.is_below_short_floor(writer->context().entry->timestamp_ms)) {
+    return;
+  }
+  state.has_short_floor = true;
+  writer->touch();
+}
+
 Async<> run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
   const KvVersionedVerb verb = run->command.first().verb;
   co_await run->load_state(&run->state);
@@ -40,6 +56,7 @@ Async<> run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
   if (run->is_stopped()) co_return;
   const bool was_missing = run->state.phase == KeyspacePhase::missing;
   const uint64_t history_bytes = run->state.status.history_bytes;
+  const int64_t compacted = run->state.status.compacted;
   if (verb <= KvVersionedVerb::txn) {
     co_await run_keyspace_txn(run, writer, nullptr);
   } else if (verb == KvVersionedVerb::keep_alive && run->command.operations.size() > 1) {
@@ -53,7 +70,13 @@ Async<> run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
     bool more = false;
     co_await limit_history(run, writer, run->state.status.history_bytes - history_bytes, &more);
   }
+  const bool has_compacted =
+      run->state.status.compacted != compacted || !writer->erased_deletions().empty();
+  if (has_compacted && compacts_automatically(verb) && run->state.phase == KeyspacePhase::active) {
+    co_await record_erased_deletions(run, writer, compacted);
+  }
   if (run->command.limits) run->state.term_jumps = true;
+  adopt_short_floor(run, writer);
   writer->save();
 }
 
@@ -64,7 +87,7 @@ struct AppliedKeyspaces::Entry {
       : context(given),
         run({context.batch, &context.txns->table(), false, context.entry->proposal != nullptr},
             std::move(command)),
-        writer(context, run.command.root, &run.state, run.command.limits.has_value()) {}
+        writer(context, run.command.root, &run.state, run.command.limits) {}
 
   const ApplyContext context;
   KeyspaceRun run;

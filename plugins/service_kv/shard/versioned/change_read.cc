@@ -76,7 +76,7 @@ Async<> report_changes(KeyspaceRun* run, KvVersionedResult* result, std::string*
 
 // Whether the revision is later than the shard's last loss of history.
 bool is_intact(const KeyspaceRun& run, int64_t revision) {
-  return static_cast<uint64_t>(revision) > run.intact_since() + run.state.offset;
+  return static_cast<uint64_t>(revision) > run.state.resumed_revision(run.intact_since());
 }
 
 }  // namespace

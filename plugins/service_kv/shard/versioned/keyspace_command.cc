@@ -12,14 +12,15 @@ namespace {
 
 using Verb = KvVersionedVerb;
 
-constexpr uint8_t kKeyspaceCommandVersion = 2;
+constexpr uint8_t kKeyspaceCommandVersion = 3;
+constexpr uint8_t kVersionWithLimits = 2;
 constexpr uint8_t kVersionWithoutLimits = 1;
 constexpr uint8_t kWritesFlag = 1, kStampFlag = 2, kAddsDataFlag = 4;
 constexpr uint64_t kOperationOverheadBytes = 48;
 
 bool has_key(Verb verb) {
   return verb <= Verb::erase || verb == Verb::compare || verb == kReadChanges ||
-         verb == kEraseStep || verb == kClearKeyspace;
+         verb == kEraseStep || verb == kClearKeyspace || verb == kSkipUnchanged;
 }
 
 uint8_t command_flags_of(std::span<const KvVersionedOperation> operations) {
@@ -28,7 +29,7 @@ uint8_t command_flags_of(std::span<const KvVersionedOperation> operations) {
     const Verb verb = each.verb;
     const bool reads = verb == Verb::range || verb == Verb::txn || verb == Verb::compare ||
                        verb == Verb::list_leases || verb == Verb::status ||
-                       (verb >= kReadChanges && verb <= kListLeaseKeys);
+                       (verb >= kReadChanges && verb <= kListLeaseKeys) || verb == kSkipUnchanged;
     if (!reads) flags |= kWritesFlag;
     if (verb >= Verb::grant && verb <= Verb::revoke) flags |= kStampFlag;
     if (verb == Verb::put || verb == Verb::grant) flags |= kAddsDataFlag;
@@ -109,11 +110,19 @@ KvVersionedOperation read_keyspace_operation(std::string_view root, WireReader* 
   return operation;
 }
 
-KeyspaceLimits read_keyspace_limits(WireReader* reader) {
+bool has_limits(uint8_t version) {
+  return version == kVersionWithLimits || version == kKeyspaceCommandVersion;
+}
+
+KeyspaceLimits read_keyspace_limits(uint8_t version, WireReader* reader) {
   KeyspaceLimits limits{reader->number<uint32_t>(), reader->number<uint64_t>()};
   for (auto count = reader->number<uint32_t>(); count != 0 && reader->ok(); --count) {
     limits.lease_scope.emplace_back(reader->text());
   }
+  limits.tracks_deletions = version == kKeyspaceCommandVersion;
+  const uint8_t has_short_revisions = limits.tracks_deletions ? reader->number<uint8_t>() : 0;
+  if (has_short_revisions > 1) reader->spoil();
+  limits.has_short_revisions = has_short_revisions != 0;
   return limits;
 }
 
@@ -121,10 +130,10 @@ bool has_valid_fields(const KvVersionedOperation& operation) {
   const bool has_parts = operation.verb == Verb::txn || operation.verb == kImportItems ||
                          operation.verb == Verb::keep_alive;
   const bool has_valid_ttl =
-      operation.number > 0 && static_cast<uint64_t>(operation.number) <= kMaxVersionedLeaseTtlMs;
+      operation.number > 0 && static_cast<uint64_t>(operation.number) <= kMaxKeyspaceLeaseTtlMs;
   return operation.flags < kKvCreateKeyspace && operation.field <= KvVersionedField::lease &&
          operation.relation <= KvRelation::not_equal &&
-         operation.value.size <= kMaxVersionedValueBytes &&
+         operation.value.size <= kMaxKeyspaceValueBytes &&
          (operation.verb != Verb::grant || has_valid_ttl) &&
          (has_parts ||
           (operation.compare_count | operation.then_count | operation.else_count) == 0);
@@ -166,7 +175,7 @@ bool is_well_formed(std::span<const KvVersionedOperation> operations) {
            (each.compare_count | each.then_count | each.else_count) == 0;
   };
   const bool is_known =
-      first.verb <= Verb::status || (first.verb >= kCreateKeyspace && first.verb <= kClearKeyspace);
+      first.verb <= Verb::status || (first.verb >= kCreateKeyspace && first.verb <= kSkipUnchanged);
   return is_known && first.verb != Verb::compare &&
          std::ranges::all_of(operations.subspan(1), can_be_nested);
 }
@@ -199,10 +208,11 @@ Buffer with_limits(ByteView command, const KeyspaceLimits& limits) {
   reader.text();
   reader.number<uint32_t>();
   const ByteView head{command.data, command.size - reader.remaining()};
-  if (command.data[1] != kVersionWithoutLimits) read_keyspace_limits(&reader);
+  if (has_limits(command.data[1])) read_keyspace_limits(command.data[1], &reader);
   const ByteView operations = reader.rest();
   uint64_t size = head.size + 2 * sizeof(uint32_t) + sizeof(uint64_t) + operations.size;
   for (const std::string& prefix : limits.lease_scope) size += sizeof(uint32_t) + prefix.size();
+  if (limits.tracks_deletions) ++size;
   Buffer out = Buffer::allocate(size);
   WireMemory memory(out.mutable_data());
   WireWriter writer(&memory);
@@ -211,8 +221,9 @@ Buffer with_limits(ByteView command, const KeyspaceLimits& limits) {
   writer.number(limits.history_bytes);
   writer.number(static_cast<uint32_t>(limits.lease_scope.size()));
   for (const std::string& prefix : limits.lease_scope) writer.text(prefix);
+  if (limits.tracks_deletions) writer.number(static_cast<uint8_t>(limits.has_short_revisions));
   writer.raw(operations);
-  out.mutable_data()[1] = kKeyspaceCommandVersion;
+  out.mutable_data()[1] = limits.tracks_deletions ? kKeyspaceCommandVersion : kVersionWithLimits;
   return out;
 }
 
@@ -226,7 +237,7 @@ bool decode_keyspace_command(ByteView bytes, KeyspaceCommand* out) {
   out->root = reader.text();
   out->result_bytes = reader.number<uint32_t>();
   out->limits.reset();
-  if (version == kKeyspaceCommandVersion) out->limits = read_keyspace_limits(&reader);
+  if (has_limits(version)) out->limits = read_keyspace_limits(version, &reader);
   out->operations.clear();
   out->operations.reserve(4);
   while (reader.remaining() != 0 && out->operations.size() < kMaxVersionedOperations) {
@@ -251,7 +262,7 @@ KeyspaceCommandHead keyspace_command_head(ByteView bytes) {
   const std::string_view root = reader.text();
   reader.number<uint32_t>();
   return {verb, (flags & kWritesFlag) != 0, (flags & kAddsDataFlag) != 0, root,
-          version == kKeyspaceCommandVersion ? reader.number<uint32_t>() : 0};
+          has_limits(version) ? reader.number<uint32_t>() : 0};
 }
 
 bool is_stamped_keyspace_command(ByteView bytes) {

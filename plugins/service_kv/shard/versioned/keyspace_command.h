@@ -54,6 +54,16 @@ inline constexpr KvVersionedVerb kExtendKeyIndex{74};  // `more`: it is still in
 // `key` on. `more`: there are more, from the key of the item on. See import_fence().
 inline constexpr KvVersionedVerb kClearKeyspace{75};
 
+// This needs kKeyspaceExtensionsLevel. In the keyspace with the id `lease`, it finds the last
+// revision up to which a range has not changed since before the revision `number`, which Grey has
+// compacted. It is refused as compacted if a change may have been erased.
+inline constexpr KvVersionedVerb kSkipUnchanged{76};
+
+// From kKeyspaceExtensionsLevel on, these replace the limits of grey/kv_versioned.h. A value and
+// its predecessor must fit into kMaxEntryBytes. The TTL is etcd's limit.
+inline constexpr uint64_t kMaxKeyspaceValueBytes = 12 << 20;
+inline constexpr uint64_t kMaxKeyspaceLeaseTtlMs = 9'000'000'000'000;
+
 inline constexpr auto kRevisionCompacted = static_cast<KvCode>(kKvCompacted);
 inline constexpr auto kFutureRevision = static_cast<KvCode>(kKvFutureRevision);
 inline constexpr auto kNoKeyspace = static_cast<KvCode>(kKvNoKeyspace);
@@ -74,6 +84,9 @@ struct KeyspaceLimits {
   uint64_t history_bytes = 0;  // 0: no limit
   // Unless it is empty, the command may only use leases whose keys all have one of these prefixes.
   std::vector<std::string> lease_scope = {};
+  // From feature level 6 on; see erased_deletions.h. The next one requires it.
+  bool tracks_deletions = false;
+  bool has_short_revisions = false;  // the cluster does; see layout/short_revisions.h
 };
 
 // Keys and ends begin with the root, and an end is never a single zero byte. All bytes are
@@ -86,6 +99,8 @@ struct KeyspaceCommand {
   std::optional<KeyspaceLimits> limits;
 
   const KvVersionedOperation& first() const { return operations.front(); }
+  bool tracks_deletions() const { return limits && limits->tracks_deletions; }
+  bool has_short_revisions() const { return limits && limits->has_short_revisions; }
 };
 
 // What routing needs to know of a command, without decoding its operations.

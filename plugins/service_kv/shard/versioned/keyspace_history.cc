@@ -40,7 +40,7 @@ Async<> scan_changes(KeyspaceRun* run, const ScanSpan& span, uint64_t bytes, Sca
     co_await run->scan_page(rest, &page);
     for (EngineRecord& change : page.records) {
       total += header_of_change(change).bytes;
-      out->records.push_back({std::move(change.key), change.value.substr(0, kChangeHeaderBytes)});
+      out->records.push_back({std::move(change.key), change.value.substr(0, kChangeHeadBytes)});
       if (total < bytes && out->records.size() < span.limit) continue;
       out->end = out->records.back().key + '\0';
       co_return;
@@ -57,7 +57,7 @@ Async<> compact_by_age(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t retent
   const std::string_view root = run->command.root;
   const ScanSpan span{change_bound(root, state.status.compacted + 1),
                       change_bound(root, state.status.revision + 1), kTrimmedRecords,
-                      kChangeHeaderBytes};
+                      kChangeHeadBytes};
   ScannedRecords changes;
   co_await scan_changes(run, span, kTrimmedBytes, &changes);
   writer->touch();
@@ -77,7 +77,7 @@ Async<> erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer, bool* more) {
   if (!state.has_garbage()) co_return;
   const std::string_view root = run->command.root;
   const ScanSpan span{change_bound(root, state.trimmed), change_bound(root, state.status.compacted),
-                      kTrimmedRecords, kChangeHeaderBytes};
+                      kTrimmedRecords, kChangeHeadBytes};
   ScannedRecords changes;
   co_await scan_changes(run, span, kTrimmedBytes, &changes);
   writer->touch();
@@ -105,7 +105,7 @@ Async<> limit_history(KeyspaceRun* run, KeyspaceWriter* writer, uint64_t added_b
                           std::min(limit / kHistorySlackDivisor, kHistorySlackBytes);
   const std::string_view root = run->command.root;
   const ScanSpan span{change_bound(root, state.trimmed), change_bound(root, state.status.revision),
-                      kMaxEntryKeys + kTrimmedRecords, kChangeHeaderBytes};
+                      kMaxEntryKeys + kTrimmedRecords, kChangeHeadBytes};
   ScannedRecords changes;
   co_await scan_changes(run, span, std::min(excess, added_bytes + kTrimmedBytes), &changes);
   for (const EngineRecord& change : changes.records) writer->forget(change);

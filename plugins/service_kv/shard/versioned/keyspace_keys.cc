@@ -58,7 +58,7 @@ int64_t alias_of(std::string_view key) {
 LeaseId keyspace_lease_id(std::string_view root, int64_t alias, uint64_t ttl_ms) {
   // The slot is a CRC-16, so names that share one rarely share this checksum too.
   const auto checksum = static_cast<uint16_t>(crc32c(view_of(root)));
-  return make_lease_id(static_cast<uint16_t>(slot_of(view_of(root))), static_cast<uint32_t>(ttl_ms),
+  return make_lease_id(static_cast<uint16_t>(slot_of(view_of(root))), ttl_ms,
                        static_cast<uint64_t>(alias), checksum);
 }
 

@@ -45,6 +45,10 @@ inline constexpr size_t kMaxIndexedKeyBytes = 4096;
 inline std::string long_keys_index_key(std::string_view root) {
   return index_key(root) + '!';
 }
+// Of the keyspace's ErasedDeletions. Deletions and splits treat it as part of the key index.
+inline std::string erased_deletions_key(std::string_view root) {
+  return index_key(root) + '*';
+}
 inline std::string_view user_key_in_index(std::string_view engine_key) {
   return engine_key.substr(2);
 }

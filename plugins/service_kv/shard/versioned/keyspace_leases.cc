@@ -150,7 +150,7 @@ Async<> grant_lease(KeyspaceRun* run, const ApplyContext& context,
   if (existing != kNoLease || leases.at(id)) *code = kLeaseExists;
   if (run->is_stopped() || *code != KvCode::ok) co_return;
   // Stamps are rounded up, which must not shorten a lease.
-  const ShardTime expires = context.clock->now() + grace_ms + ttl_ms + 1;
+  const ShardTime expires = context.clock->now() + grace_ms + lease_ttl_ms(id) + 1;
   leases.at(id) = LeaseRecord{true, LeaseState::live, expires, expires, std::string(root), {}};
   leases.save();
   context.keys->write_unwatched(view_of(alias_key(root, grant.lease)), 0,

@@ -7,6 +7,7 @@
 #include "shard/versioned/key_index.h"
 #include "shard/versioned/keyspace_leases.h"
 #include "shard/versioned/keyspace_txn.h"
+#include "shard/versioned/unchanged_ranges.h"
 
 namespace grey::kv {
 namespace {
@@ -24,7 +25,7 @@ Async<> list_keyspaces(KeyspaceRun* run) {
     span.start = root.empty() ? page.end : behind_prefix(data_record_key(root));
     KeyspaceState state;
     if (record.key.size() != 1 + root.size() ||
-        !decode_keyspace_state(record.value, run->intact_since(), &state) ||
+        !decode_keyspace_state(record.value, run->shard(), &state) ||
         state.phase == KeyspacePhase::missing) {
       continue;
     }
@@ -65,6 +66,7 @@ Async<> run_keyspace_read(KeyspaceRun* run, CountCache* counts) {
   result.revision = run->state.status.revision;
   if (verb == KvVersionedVerb::list_leases) co_await list_leases(run);
   if (verb == kListLeaseKeys) co_await list_lease_keys(run);
+  if (verb == kSkipUnchanged) co_await skip_unchanged(run, &result);
   if (verb == kReadChanges) co_await read_changes(run, &result);
   run->reply.add(result);
 }

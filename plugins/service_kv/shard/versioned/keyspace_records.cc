@@ -2,11 +2,16 @@
 
 #include <algorithm>
 
+#include "layout/revision_floor.h"
+#include "shard/txn_table.h"
+
 namespace grey::kv {
 namespace {
 
 constexpr uint8_t kKeyspaceStateVersion = 1;
-constexpr uint64_t kTermJumpsBit = uint64_t{1} << 63U;  // in the leader's term
+// In the leader's term.
+constexpr uint64_t kTermJumpsBit = uint64_t{1} << 63U;
+constexpr uint64_t kShortFloorBit = uint64_t{1} << 62U;
 
 template <typename State, typename Visit>
 void visit_state_numbers(State& state, Visit visit) {
@@ -23,13 +28,33 @@ void visit_state_numbers(State& state, Visit visit) {
   visit(state.oldest_ms);
 }
 
+void continue_after_loss(uint64_t shard_revision, KeyspaceState* state) {
+  KvKeyspaceStatus& status = state->status;
+  uint64_t resumed = state->resumed_revision(shard_revision);
+  if (state->has_short_floor) {
+    resumed = revision_after_loss(static_cast<uint64_t>(status.revision), resumed);
+  }
+  status.revision = std::max(status.revision + 1, static_cast<int64_t>(resumed));
+  status.compacted = status.revision;
+  if (state->term_jumps) status.term = std::max(status.term, resumed);
+}
+
 }  // namespace
+
+uint64_t KeyspaceState::resumed_revision(uint64_t shard_revision) const {
+  return (has_short_floor ? shortened_floor(shard_revision) : shard_revision) + offset;
+}
+
+bool KeyspaceState::is_below_short_floor(uint64_t wall_ms) const {
+  return static_cast<uint64_t>(status.revision) <= short_floor(wall_ms) + offset;
+}
 
 void write_keyspace_state(const KeyspaceState& state, WireWriter<>* writer) {
   writer->number(kKeyspaceStateVersion);
   writer->number(static_cast<uint8_t>(state.phase));
   visit_state_numbers(state, [writer](auto each) { writer->number(static_cast<uint64_t>(each)); });
-  writer->number(state.leader_term | (state.term_jumps ? kTermJumpsBit : 0));
+  writer->number(state.leader_term | (state.term_jumps ? kTermJumpsBit : 0) |
+                 (state.has_short_floor ? kShortFloorBit : 0));
 }
 
 KeyspaceState read_keyspace_state(WireReader* reader) {
@@ -41,25 +66,23 @@ KeyspaceState read_keyspace_state(WireReader* reader) {
     each = static_cast<Number>(reader->number<uint64_t>());
   });
   const auto marked_term = reader->number<uint64_t>();
-  state.leader_term = marked_term & ~kTermJumpsBit;
-  state.term_jumps = marked_term != state.leader_term;
+  state.leader_term = marked_term & ~(kTermJumpsBit | kShortFloorBit);
+  state.term_jumps = (marked_term & kTermJumpsBit) != 0;
+  state.has_short_floor = (marked_term & kShortFloorBit) != 0;
   return state;
 }
 
-bool decode_keyspace_state(std::string_view record, uint64_t intact_since, KeyspaceState* out) {
+bool decode_keyspace_state(std::string_view record, const TxnTable& shard, KeyspaceState* out) {
   ValueRecord stored;
   if (!decode_value_record(view_of(record), &stored).ok()) return false;
   WireReader reader(stored.value);
   *out = read_keyspace_state(&reader);
-  KvKeyspaceStatus& status = out->status;
+  if (shard.floor_lead != 0) out->has_short_floor = false;
   // A restore gives every key a new revision, and brings no history.
   const bool is_restored = stored.revision != out->written;
-  if (is_restored) status.history_bytes = 0;
-  if (is_restored || out->written < intact_since) {
-    const uint64_t resumed = std::max(stored.revision, intact_since) + out->offset;
-    status.revision = std::max(status.revision + 1, static_cast<int64_t>(resumed));
-    status.compacted = status.revision;
-    if (out->term_jumps) status.term = std::max(status.term, resumed);
+  if (is_restored) out->status.history_bytes = 0;
+  if (is_restored || out->written < shard.intact_since) {
+    continue_after_loss(std::max(stored.revision, shard.intact_since), out);
   }
   return reader.done();
 }

@@ -11,6 +11,8 @@
 
 namespace grey::kv {
 
+struct TxnTable;
+
 enum class KeyspacePhase : uint8_t { missing = 0, active = 1, importing = 2, deleting = 3 };
 
 struct KeyspaceState {
@@ -26,7 +28,13 @@ struct KeyspaceState {
   // From feature level 5 on, the term starts at `id` and jumps with the revision. It rises at most
   // once for each entry, so it then exceeds the terms of lost history and of earlier keyspaces.
   bool term_jumps = false;
+  // From feature level 6 on. The revision is at most short_floor() plus `offset`, and jumps there.
+  bool has_short_floor = false;
 
+  // Where the keyspace continues if its shard does so at this revision, after a loss.
+  uint64_t resumed_revision(uint64_t shard_revision) const;
+  // Whether it could adopt the short floor at this time.
+  bool is_below_short_floor(uint64_t wall_ms) const;
   // False: the history has only the newest revision, which no compaction erases.
   bool has_older_changes() const { return trimmed < status.revision; }
   // Whether a trim would erase anything, or finish a deletion.
@@ -39,7 +47,7 @@ void write_keyspace_state(const KeyspaceState& state, WireWriter<>* writer);
 KeyspaceState read_keyspace_state(WireReader* reader);
 // From the value record of the root. If the shard has lost history since the keyspace last changed,
 // its revision jumps and everything is compacted; see TxnTable::intact_since.
-[[nodiscard]] bool decode_keyspace_state(std::string_view record, uint64_t intact_since,
+[[nodiscard]] bool decode_keyspace_state(std::string_view record, const TxnTable& shard,
                                          KeyspaceState* out);
 
 // A *version* is a whole value record. Its value begins with the item's four numbers.
@@ -65,6 +73,8 @@ struct ChangeHeader {
   bool replaces = false;
 };
 inline constexpr uint32_t kChangeHeaderBytes = 8 + 4 + 1;
+// Enough of a record to see whether it is a deletion.
+inline constexpr uint32_t kChangeHeadBytes = kChangeHeaderBytes + 1;
 void write_change_header(const ChangeHeader& header, WireWriter<WireMemory>* writer);
 ChangeHeader read_change_header(WireReader* reader);
 

@@ -10,9 +10,27 @@ namespace grey::kv {
 namespace {
 
 constexpr uint64_t kHeadGapBytes = 256;
+// Shares a byte with a result's `more`. Its two times then have 8 bytes instead of 4.
+constexpr uint8_t kLongTimesFlag = 2;
 
 int64_t read_signed(WireReader* reader) {
   return static_cast<int64_t>(reader->number<uint64_t>());
+}
+
+KvVersionedResult read_result(WireReader* reader, const KvVersionedItem* items) {
+  KvVersionedResult result{};
+  result.operation = reader->number<uint32_t>();
+  const auto flags = reader->number<uint8_t>();
+  result.more = flags & 1U;
+  result.revision = read_signed(reader);
+  result.count = reader->number<uint64_t>();
+  result.lease = read_signed(reader);
+  for (uint64_t* time : {&result.ttl_ms, &result.remaining_ms}) {
+    *time = (flags & kLongTimesFlag) != 0 ? reader->number<uint64_t>() : reader->number<uint32_t>();
+  }
+  result.items = items;
+  result.item_count = reader->number<uint32_t>();
+  return result;
 }
 
 }  // namespace
@@ -48,12 +66,14 @@ void KeyspaceReplyWriter::add(const KvVersionedResult& result) {
   if (results_.empty()) results_.reserve(kUsualResultBytes);
   WireWriter writer(&results_);
   writer.number(result.operation);
-  writer.number(static_cast<uint8_t>(result.more));
+  const bool has_long_times = result.ttl_ms > UINT32_MAX;
+  writer.number(static_cast<uint8_t>(result.more | (has_long_times ? kLongTimesFlag : 0U)));
   writer.number(static_cast<uint64_t>(result.revision));
   writer.number(result.count);
   writer.number(static_cast<uint64_t>(result.lease));
-  writer.number(static_cast<uint32_t>(result.ttl_ms));
-  writer.number(static_cast<uint32_t>(result.remaining_ms));
+  for (const uint64_t time : {result.ttl_ms, result.remaining_ms}) {
+    has_long_times ? writer.number(time) : writer.number(static_cast<uint32_t>(time));
+  }
   writer.number(std::exchange(item_count_, 0));
 }
 
@@ -92,9 +112,7 @@ bool KeyspaceReply::decode(Buffer encoded) {
   }
   uint64_t used = 0;
   while (listed.remaining() != 0 && used <= items.size()) {
-    results.push_back({listed.number<uint32_t>(), listed.number<uint8_t>(), read_signed(&listed),
-                       listed.number<uint64_t>(), read_signed(&listed), listed.number<uint32_t>(),
-                       listed.number<uint32_t>(), items.data() + used, listed.number<uint32_t>()});
+    results.push_back(read_result(&listed, items.data() + used));
     used += results.back().item_count;
   }
   return reader.done() && listed.done() && used == items.size() &&

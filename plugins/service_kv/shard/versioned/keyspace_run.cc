@@ -72,7 +72,7 @@ Async<> KeyspaceRun::load_state(KeyspaceState* out) {
   std::string record;
   co_await get(key, kWholeValue, &record);
   *out = {};
-  if (record.empty() || decode_keyspace_state(record, intact_since(), out)) co_return;
+  if (record.empty() || decode_keyspace_state(record, shard(), out)) co_return;
   // An earlier release has let a client write this key. Only deleting the keyspace helps.
   *out = {};
   out->phase = KeyspacePhase::deleting;

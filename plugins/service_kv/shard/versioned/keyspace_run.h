@@ -93,6 +93,7 @@ class KeyspaceRun {
   }
   bool is_stopped() const { return code_ != KvCode::ok || !fault_.ok(); }
   bool is_live() const { return setting_.is_live; }
+  const TxnTable& shard() const { return *setting_.txns; }
   uint64_t intact_since() const { return setting_.txns->intact_since; }
   KvCode code() const { return code_; }
   // Not 0: the run exceeds its allowance, and another attempt should have this one.

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "grey/glue/prefix.h"
+#include "layout/revision_floor.h"
 #include "shard/lease_edits.h"
 #include "shard/versioned/keyspace_history.h"
 #include "shard/versioned/keyspace_leases.h"
@@ -16,22 +17,35 @@ namespace {
 // No client can renew a lease during an import. Part of the log's meaning: never change it.
 constexpr uint64_t kImportedLeaseGraceMs = 3'600'000;
 
-void create_keyspace(KeyspaceWriter* writer, KeyspaceState* state) {
-  *state = {.phase = KeyspacePhase::active,
-            .id = writer->context().revision() + state->offset,
-            .offset = state->offset};
+// The keyspace's revision is at most this plus its offset. It never falls.
+uint64_t revision_base(const KeyspaceRun& run, const ApplyContext& context) {
+  const bool is_short = run.state.has_short_floor || run.command.has_short_revisions();
+  if (!is_short || context.revision() < kLowestFloor) return context.revision();
+  return short_floor(context.entry->timestamp_ms);
+}
+
+void raise_offset_to(uint64_t revision, KeyspaceRun* run, const ApplyContext& context) {
+  const uint64_t base = revision_base(*run, context);
+  run->state.offset = std::max(run->state.offset, revision - std::min(revision, base));
+}
+
+void create_keyspace(KeyspaceRun* run, KeyspaceWriter* writer) {
+  KeyspaceState& state = run->state;
+  state = {.phase = KeyspacePhase::active,
+           .id = revision_base(*run, writer->context()) + state.offset,
+           .offset = state.offset,
+           .has_short_floor = state.has_short_floor};
   // Above the revisions of an earlier keyspace of this name, even one that a restore has lost.
-  state->trimmed = state->status.revision = static_cast<int64_t>(state->id);
+  state.trimmed = state.status.revision = static_cast<int64_t>(state.id);
   writer->touch();
 }
 
 // Compacts everything, including the new revision.
-void continue_above(KeyspaceWriter* writer, int64_t source_revision, KeyspaceState* state) {
-  state->status.revision = std::max(source_revision, state->status.revision) + 1;
-  state->status.compacted = state->status.revision;
-  const auto revision = static_cast<uint64_t>(state->status.revision);
-  state->offset =
-      std::max(state->offset, revision - std::min(revision, writer->context().revision()));
+void continue_above(KeyspaceRun* run, KeyspaceWriter* writer, int64_t source_revision) {
+  KvKeyspaceStatus& status = run->state.status;
+  status.revision = std::max(source_revision, status.revision) + 1;
+  status.compacted = status.revision;
+  raise_offset_to(static_cast<uint64_t>(status.revision), run, writer->context());
   writer->touch();
 }
 
@@ -82,6 +96,10 @@ Async<> continue_deletion(KeyspaceRun* run, KeyspaceWriter* writer) {
   const std::string index = index_key(run->command.root);
   co_await erase_prefix(run, writer, index, &found);
   run->state.phase = found ? KeyspacePhase::deleting : KeyspacePhase::missing;
+  // Unlike the shard's revision, the short floor may not have risen with each write.
+  if (run->state.has_short_floor || run->command.has_short_revisions()) {
+    raise_offset_to(static_cast<uint64_t>(run->state.status.revision) + 1, run, writer->context());
+  }
   writer->touch();
 }
 
@@ -92,7 +110,7 @@ Async<> clear_keyspace(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResu
   const std::string_view root = run->command.root;
   const std::string_view first = text_of(run->command.first().key);
   const ScanSpan span = span_to_erase(root, run->client_key(first).size == 0 ? "" : first);
-  if (state.phase == KeyspacePhase::missing) create_keyspace(writer, &state);
+  if (state.phase == KeyspacePhase::missing) create_keyspace(run, writer);
   ScannedRecords erased;
   co_await run->scan(span, &erased);
   KvVersionedItem next{};
@@ -111,7 +129,7 @@ Async<> clear_keyspace(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResu
   // It has not read the sizes of the values.
   if (result->more == 0) state.status.keys = state.status.bytes = 0;
   state.phase = KeyspacePhase::importing;
-  continue_above(writer, 0, &state);
+  continue_above(run, writer, 0);
 }
 
 // Repeating it changes nothing. It counts the keys and starts whose lease has ended, and skips
@@ -194,17 +212,17 @@ Async<> run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedRes
   if (run->is_stopped()) co_return;
   if (verb == kCreateKeyspace || verb == kBeginImport) {
     result->more = state.phase == KeyspacePhase::missing ? 1 : 0;
-    if (result->more != 0) create_keyspace(writer, &state);
+    if (result->more != 0) create_keyspace(run, writer);
     if (verb == kCreateKeyspace) co_return;
     state.phase = KeyspacePhase::importing;
-    run->command.limits ? continue_above(writer, 0, &state) : writer->touch();
+    run->command.limits ? continue_above(run, writer, 0) : writer->touch();
   } else if (verb == kClearKeyspace) {
     co_await clear_keyspace(run, writer, result);
   } else if (verb == kImportItems) {
     co_await import_items(run, writer, result);
   } else if (verb == kEndImport) {
     state.phase = KeyspacePhase::active;
-    continue_above(writer, operation.number, &state);
+    continue_above(run, writer, operation.number);
   } else if (verb == kDeleteKeyspace || state.phase == KeyspacePhase::deleting) {
     co_await continue_deletion(run, writer);
     result->more = state.phase == KeyspacePhase::deleting ? 1 : 0;

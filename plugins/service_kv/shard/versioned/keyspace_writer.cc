@@ -27,7 +27,9 @@ void KeyspaceWriter::change(std::string_view key, std::string_view previous, std
       batch->copy(view_of(change_key(root_, status.revision, changes_++, key)));
   const uint64_t record_bytes = kChangeHeaderBytes + next.size();
   uint64_t bytes = log_key.size + record_bytes;
-  if (!previous.empty() && !is_superseded) {
+  // A key that one revision creates and deletes gets an empty old version, as its only trace.
+  const bool replaces = !previous.empty() || (tracks_deletions_ && next.empty());
+  if (replaces && !is_superseded) {
     const ByteView old_key = batch->copy(view_of(old_version_key(key, status.revision)));
     batch->put(old_key, batch->copy(view_of(previous)));
     bytes += old_key.size + previous.size();
@@ -35,8 +37,8 @@ void KeyspaceWriter::change(std::string_view key, std::string_view previous, std
   uint8_t* record = batch->allocate(record_bytes);
   WireMemory memory(record);
   WireWriter writer(&memory);
-  write_change_header(
-      {context_.entry->timestamp_ms, static_cast<uint32_t>(bytes), !previous.empty()}, &writer);
+  write_change_header({context_.entry->timestamp_ms, static_cast<uint32_t>(bytes), replaces},
+                      &writer);
   writer.raw(view_of(next));
   batch->put(log_key, {record, record_bytes});
   status.history_bytes += bytes;
@@ -73,6 +75,11 @@ void KeyspaceWriter::forget(const EngineRecord& change) {
   const ChangeKey decoded = decode_change_key(root_, change.key);
   if (header.replaces) erase(old_version_key(decoded.key, decoded.revision));
   erase(change.key);
+  if (reader.remaining() == 0) {
+    const std::string_view head =
+        decoded.key.substr(root_.size() + 1, ErasedDeletions::kKeyHeadBytes);
+    erased_deletions_.push_back({std::string(head), decoded.revision});
+  }
   subtract(&state_->status.history_bytes, header.bytes);
 }
 

@@ -3,9 +3,13 @@
 #define GREY_SERVICE_KV_SHARD_VERSIONED_KEYSPACE_WRITER_H_
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
+#include <vector>
 
 #include "shard/command_handlers.h"
+#include "shard/versioned/erased_deletions.h"
+#include "shard/versioned/keyspace_command.h"
 #include "shard/versioned/keyspace_records.h"
 
 namespace grey::kv {
@@ -13,10 +17,14 @@ namespace grey::kv {
 // Versions are as in keyspace_records.h, and empty for a missing key. The arguments outlive it.
 class KeyspaceWriter {
  public:
-  // Unless it `indexes`, a new key makes the key index incomplete.
+  // Without the `limits` of a command, a new key makes the key index incomplete.
   KeyspaceWriter(const ApplyContext& context, std::string_view root, KeyspaceState* state,
-                 bool indexes = false)
-      : context_(context), root_(root), state_(state), indexes_(indexes) {}
+                 const std::optional<KeyspaceLimits>& limits = std::nullopt)
+      : context_(context),
+        root_(root),
+        state_(state),
+        indexes_(limits.has_value()),
+        tracks_deletions_(limits && limits->tracks_deletions) {}
 
   const ApplyContext& context() const { return context_; }
 
@@ -27,9 +35,10 @@ class KeyspaceWriter {
               bool is_superseded = false);
   // The same without a revision or history.
   void store(std::string_view key, std::string_view previous, std::string_view next);
-  // Erases a record of the change log, of which the header suffices, and the version that it
+  // Erases a record of the change log, of which kChangeHeadBytes suffice, and the version that it
   // replaced.
   void forget(const EngineRecord& change);
+  const std::vector<ErasedDeletion>& erased_deletions() const { return erased_deletions_; }
   void index(std::string_view key, int64_t create_revision);
   void put(std::string_view engine_key, std::string_view value);
   void erase(std::string_view engine_key);
@@ -44,6 +53,8 @@ class KeyspaceWriter {
   const std::string_view root_;
   KeyspaceState* const state_;
   const bool indexes_;
+  const bool tracks_deletions_;
+  std::vector<ErasedDeletion> erased_deletions_;  // of forget()
   uint32_t changes_ = 0;
   bool is_touched_ = false;
 };

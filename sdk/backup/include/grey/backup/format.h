@@ -89,6 +89,7 @@ struct Heading {
   std::optional<Staleness> stale;  // none: a point-in-time backup
   std::string access_rules;        // as the service encodes them; empty: the cluster has none
   std::optional<Link> link{};      // excludes `stale`
+  bool has_short_revisions = false;  // the cluster's keyspaces have
 };
 
 struct Item {

@@ -1,0 +1,131 @@
+#include "shard/versioned/unchanged_ranges.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "grey/glue/mark.h"
+#include "shard/versioned/erased_deletions.h"
+#include "shard/versioned/keyspace_writer.h"
+#include "shard/versioned/range_walk.h"
+
+namespace grey::kv {
+namespace {
+
+// Nothing if the record is missing, or older than the compaction at `compacted`. It scans, because
+// a lookup would count against the allowance of a client's write.
+Async<> load_erased_deletions(KeyspaceRun* run, int64_t compacted,
+                              std::optional<ErasedDeletions>* out) {
+  const std::string key = erased_deletions_key(run->command.root);
+  const ScanSpan span{key, key + '\0', 1, kWholeValue};
+  ScannedRecords found;
+  co_await run->scan(span, &found);
+  ErasedDeletions deletions;
+  const bool is_current = !found.records.empty() && deletions.decode(found.records.front().value) &&
+                          deletions.keyspace_id == run->state.id &&
+                          deletions.compacted >= compacted;
+  out->reset();
+  if (is_current) *out = std::move(deletions);
+}
+
+// Finds the first change of a range, from a revision on, that has left a trace in a stored version.
+//
+// Entries are applied meanwhile, and can move a trace from a current version to an old one, and
+// from there to the erased deletions. It reads them in that order, so it misses none.
+class FirstChangeSearch {
+ public:
+  explicit FirstChangeSearch(KeyspaceRun* run)
+      : run_(run), from_(run->command.first().number), start_(text_of(run->command.first().key)) {
+    const ByteView end = run->command.first().end;
+    end_ = end.size == 0 ? start_ + '\0' : string_of(end);
+  }
+
+  // INT64_MAX if there is none.
+  int64_t first_change() const { return first_change_; }
+
+  Async<> scan_versions(bool are_old) {
+    const auto bound_of = are_old ? old_version_bound : data_record_key;
+    ScanSpan span{bound_of(start_), bound_of(end_), kWalkPageKeys, kVersionHeadBytes};
+    ScannedRecords page;
+    std::string key;
+    while (span.start < span.end && first_change_ >= run_->state.status.compacted) {
+      co_await run_->scan_page(span, &page);
+      for (const EngineRecord& record : page.records) {
+        int64_t replaced_at = 0;
+        if (are_old && !decode_old_version_key(record.key, &key, &replaced_at)) {
+          run_->refuse(KvCode::internal);
+        }
+        note(replaced_at);
+        note(run_->version_of(record.value).item.mod_revision);
+      }
+      span.start = page.end;
+    }
+  }
+
+  Async<> refuse_if_erased() {
+    KeyspaceState now;
+    co_await run_->load_state(&now);
+    if (now.id != run_->state.id || now.phase != KeyspacePhase::active) {
+      run_->refuse(kKeyspaceInactive);
+    }
+    std::optional<ErasedDeletions> deletions;
+    co_await load_erased_deletions(run_, now.status.compacted, &deletions);
+    if (run_->is_stopped()) co_return;
+    const bool has_end = has_mark(end_, run_->command.root, kKeyMark);
+    const std::string_view end = has_end ? text_of(run_->client_key(end_)) : "";
+    if (deletions && first_change_ >= deletions->compacted &&
+        !deletions->may_have(text_of(run_->client_key(start_)), end, from_)) {
+      co_return;
+    }
+    run_->state = now;
+    run_->refuse(kRevisionCompacted);
+  }
+
+ private:
+  void note(int64_t revision) {
+    if (revision >= from_) first_change_ = std::min(first_change_, revision);
+  }
+
+  KeyspaceRun* const run_;
+  const int64_t from_;
+  const std::string start_;
+  std::string end_;
+  int64_t first_change_ = INT64_MAX;
+};
+
+}  // namespace
+
+Async<> record_erased_deletions(KeyspaceRun* run, KeyspaceWriter* writer,
+                                int64_t compacted_before) {
+  const int64_t compacted = run->state.status.compacted;
+  // Whatever its version, a command keeps an existing record correct.
+  std::optional<ErasedDeletions> deletions;
+  co_await load_erased_deletions(run, compacted_before, &deletions);
+  if (run->is_stopped()) co_return;
+  if (!deletions) {
+    if (compacted == compacted_before || !run->command.tracks_deletions()) co_return;
+    deletions.emplace();
+    deletions->keyspace_id = run->state.id;
+    deletions->since = compacted_before;
+  }
+  deletions->compacted = compacted;
+  deletions->add(writer->erased_deletions());
+  writer->put(erased_deletions_key(run->command.root), deletions->encode());
+}
+
+Async<> skip_unchanged(KeyspaceRun* run, KvVersionedResult* result) {
+  const KvVersionedOperation& operation = run->command.first();
+  if (static_cast<uint64_t>(operation.lease) != run->state.id) run->refuse(kNoKeyspace);
+  if (operation.number < 1) run->refuse(KvCode::bad_request);
+  FirstChangeSearch search(run);
+  co_await search.refuse_if_erased();  // which often spares the scans
+  co_await search.scan_versions(false);
+  co_await search.scan_versions(true);
+  co_await search.refuse_if_erased();
+  if (run->is_stopped()) co_return;
+  GREY_MARK("keyspace: a watch skips compacted history");
+  result->revision = std::min(search.first_change() - 1, run->state.status.revision);
+}
+
+}  // namespace grey::kv

@@ -1,0 +1,69 @@
+// The part of KeyspaceFeed for watches whose next revision is compacted. Clients resume a watch
+// after its last event, so the longer one is idle, the more surely Grey has compacted that.
+#include <algorithm>
+#include <utility>
+
+#include "versioned/keyspace_feed.h"
+#include "versioned/keyspace_watch.h"
+
+namespace grey::kv {
+namespace {
+
+constexpr uint32_t kMaxRunningChecks = 8;  // of a feed
+constexpr uint64_t kCheckRetryNs = 100'000'000;
+// A range that cannot be read in time is reported as compacted.
+constexpr uint32_t kMaxBusyChecks = 3;
+
+}  // namespace
+
+void KeyspaceFeed::check_overtaken(KeyspaceWatch* watch, const KvKeyspaceStatus& status) {
+  if (!has_keyspace_extensions(*router_)) return watch->end(kRevisionCompacted, "", status);
+  overtaken_.insert(watch->follower()->number);
+  unchecked_.insert(watch->follower()->number);
+  if (running_checks_ == kMaxRunningChecks) return;
+  ++running_checks_;
+  router_->calls()->spawn(serve_overtaken());
+}
+
+Async<> KeyspaceFeed::serve_overtaken() {
+  const auto alive = shared_from_this();
+  while (!unchecked_.empty()) {
+    const uint64_t number = *unchecked_.begin();
+    unchecked_.erase(number);
+    co_await skip_unchanged_history(number);
+  }
+  --running_checks_;
+}
+
+// Like poll(), it ends at shutdown because the watch does.
+Async<> KeyspaceFeed::skip_unchanged_history(uint64_t number) {
+  uint32_t busy_replies = 0;
+  while (overtaken_.contains(number)) {
+    const auto watch = watches_.at(number)->shared_from_this();
+    Follower* follower = watch->follower();
+    KvVersionedOperation operation{};
+    operation.verb = kSkipUnchanged;
+    watch->keys().write_to(&operation);
+    operation.number = follower->after + 1;
+    operation.lease = static_cast<int64_t>(keyspace_id_);
+    KeyspaceCall call{encode_keyspace_command(root_, {&operation, 1}),
+                      now_ns() + kDefaultTimeoutNs};
+    const KeyspaceReply* reply = co_await ask_keyspace(router_, std::move(call));
+    note_reply(*reply);
+    if (!overtaken_.contains(number)) break;
+    if (reply->code == KvCode::ok) {
+      overtaken_.erase(number);
+      follower->after = std::max(follower->after, reply->results.front().revision);
+      resume(follower, true);
+    } else if (reply->code == kNoKeyspace || reply->code == KvCode::starting) {
+      watch->end(reply->code, reply->message);
+    } else if (reply->is_from_replica() ||
+               (reply->code == KvCode::busy && ++busy_replies == kMaxBusyChecks)) {
+      watch->end(kRevisionCompacted, "", status_);
+    } else {
+      co_await router_->calls()->sleep(kCheckRetryNs);
+    }
+  }
+}
+
+}  // namespace grey::kv
