@@ -5,6 +5,9 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "encryption/secret_key.h"
 #include "grey/encryption.h"
@@ -13,11 +16,19 @@
 namespace greyd {
 
 // Keys by id, as plugins use them. Any thread.
+//
+// The active key is never older than a key that data uses, because a file that records only its
+// oldest key must not receive an older one. So deriving from a later key activates that key.
 class DataKeySet final : public Borrowed<grey::DataKeys> {
  public:
+  // Add the oldest key first.
   void add(uint64_t id, const SecretKey& key);
+  // `id` must not be active.
+  void erase(uint64_t id);
   // `id` must have been added.
-  void activate(uint64_t id) { active_ = id; }
+  void activate(uint64_t id);
+  // Those of all calls of derive_key(). If there are too many, "" stands for the rest.
+  std::vector<std::string> purposes();
   // Whether derive_key() was ever called for a key that is not in the set.
   bool missed_a_key() const { return missed_a_key_; }
 
@@ -27,10 +38,18 @@ class DataKeySet final : public Borrowed<grey::DataKeys> {
   void fill_random(uint8_t* out, uint64_t size) noexcept override { secure_random(out, size); }
 
  private:
-  const SecretKey* find(uint64_t id);
+  struct Entry {
+    SecretKey key;
+    uint64_t order = 0;
+  };
+
+  void advance_to(uint64_t id);  // with `mutex_` held
 
   std::mutex mutex_;
-  std::map<uint64_t, const SecretKey> keys_;  // never erased, so pointers outlive the lock
+  std::map<uint64_t, Entry> keys_;
+  uint64_t added_ = 0;
+  uint64_t active_order_ = 0;
+  std::set<std::string, std::less<>> purposes_;
   std::atomic<uint64_t> active_{0};
   std::atomic<bool> missed_a_key_{false};
 };

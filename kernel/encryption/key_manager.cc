@@ -1,7 +1,9 @@
 #include "encryption/key_manager.h"
 
 #include <algorithm>
+#include <cinttypes>
 #include <cstdio>
+#include <ctime>
 #include <utility>
 
 #include "daemon/data_dir.h"
@@ -15,6 +17,9 @@ namespace greyd {
 namespace {
 
 constexpr mode_t kKeyRingMode = 0600;
+constexpr uint32_t kKeyDestructionLevel = 6;  // the feature level
+constexpr size_t kKeysPerDestruction = 16;    // so that their ids fit into one audit event
+constexpr size_t kMaxDestroyedKeys = 16 * kKeysPerDestruction;  // per call
 
 struct MasterKeyList final : grey::MasterKeyReceiver {
   std::vector<SecretKey> keys;
@@ -28,6 +33,20 @@ struct MasterKeyList final : grey::MasterKeyReceiver {
 void set_master_key(grey::KeyState* state, uint64_t fingerprint) {
   std::snprintf(state->master_key, sizeof(state->master_key), "%s",
                 fingerprint_text(fingerprint).c_str());
+}
+
+std::string key_id_text(uint64_t id) {
+  char text[17];
+  std::snprintf(text, sizeof(text), "%016" PRIx64, id);
+  return text;
+}
+
+std::string key_change_time(uint64_t unix_ms) {
+  const auto seconds = static_cast<std::time_t>(unix_ms / 1000);
+  std::tm utc{};
+  ::gmtime_r(&seconds, &utc);
+  char text[32];
+  return {text, std::strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &utc)};
 }
 
 }  // namespace
@@ -73,6 +92,13 @@ grey::Status KeyManager::fetch_masters(std::string* error) {
 
 KeyError KeyManager::confirm_first_key() {
   if (is_first_key_confirmed_) return {};
+  if (masters_.front().bytes == SecretKey().bytes) {
+    return {KeyError::Cause::transient,
+            "the key provider \"" + parts_.provider_name +
+                "\" returned a master key that is all zeros: create a random one with "
+                "openssl rand -hex 32",
+            /*is_malformed=*/true};
+  }
   const uint64_t first = masters_.front().fingerprint();
   if (KeyError error = fetch()) return error;
   const uint64_t second = masters_.front().fingerprint();
@@ -94,9 +120,11 @@ KeyError KeyManager::load() {
   stored_ = read_stored_ring(parts_.data_dir, masters_);
   if (stored_.error || !stored_.encrypted) return stored_.error;
   ring_ = stored_.newest.ring;
-  for (size_t i = 0; i < ring_.generation(); ++i) keys_.add(ring_.ids[i], ring_.keys[i]);
+  stored_fingerprint_ = ring_.master_fingerprint;
+  for (size_t i = 0; i < ring_.ids.size(); ++i) keys_.add(ring_.ids[i], ring_.keys[i]);
   // A key that only one of two intact copies has must wait for heal().
-  activate(stored_.other.intact() ? stored_.other.ring : ring_);
+  const RingCopy& other = stored_.other;
+  activate(other.intact() && ring_.contains(other.ring.ids.back()) ? other.ring : ring_);
   return {};
 }
 
@@ -106,6 +134,9 @@ KeyError KeyManager::start() {
     return {KeyError::Cause::data, parts_.data_dir + "/" + kFormatName + " " + problem};
   }
   if (KeyError error = load()) return error;
+  if (const std::string problem = journal_.load(ring_.generation); !problem.empty()) {
+    log(grey::LogLevel::warning, "key changes may be missing from the audit log: " + problem);
+  }
   const bool enabling = !is_encrypted_format(format.content);
   if (enabling) SpaceReserve(parts_.data_dir).use_for_start();
   std::string error = stored_.encrypted ? heal() : create();
@@ -119,7 +150,7 @@ KeyError KeyManager::start() {
         "the provider's first key has changed; rotating the master key from " +
             fingerprint_text(ring_.master_fingerprint) + " to " +
             fingerprint_text(masters_.front().fingerprint()));
-    error = write_next_generation();
+    error = write_next_generation("at a start");
   }
   masters_.clear();
   if (!error.empty()) {
@@ -146,7 +177,7 @@ RestartCheck KeyManager::check_restart() {
   } else if (!stored.newest.problem.empty() && !stored.other.problem.empty()) {
     result.problem = stored.newest.name + " " + stored.newest.problem + " and " +
                      stored.other.name + " " + stored.other.problem;
-  } else if (stored.error || std::ranges::count(ring.ids, keys_.active_key()) == 0) {
+  } else if (stored.error || !ring.contains(keys_.active_key())) {
     result.problem = "the key ring on disk was replaced by an older or foreign one";
   } else if (first != current_state().master_key) {
     result.pending_master_key = first;
@@ -172,7 +203,7 @@ std::string KeyManager::create() {
   if (read_stored_ring(parts_.data_dir, {}).encrypted) {
     return "cannot create a key ring: " + parts_.data_dir + " is already encrypted";
   }
-  return write_next_generation();
+  return write_next_generation("");
 }
 
 std::string KeyManager::mark_format() {
@@ -186,37 +217,119 @@ std::string KeyManager::mark_format() {
 }
 
 std::string KeyManager::next_generation_problem() {
-  if (ring_.generation() >= kMaxDataKeys) {
-    return "the key ring is full: replace this node, or restore a backup into a new data directory "
-           "if it is the only one. Keep this directory until the cluster is healthy";
+  if (ring_.ids.size() >= kMaxDataKeys) {
+    return "the key ring is full: run greyctl encryption rewrite, which lets the node destroy its "
+           "old data keys";
   }
   return confirm_first_key().message;
 }
 
-std::string KeyManager::write_next_generation() {
+std::string KeyManager::write_next_generation(const char* cause) {
   if (std::string problem = next_generation_problem(); !problem.empty()) return problem;
   ring_.add_random_key();
   ring_.rotated_at_ms = parts_.clock->wall_ms();
   ring_.master_fingerprint = masters_.front().fingerprint();
-  const std::string bytes = encode_key_ring(ring_, masters_.front());
-  for (const char* name : {kKeyRingName, kKeyRingCopyName}) {
-    std::string error = parts_.write(parts_.data_dir, name, bytes, kKeyRingMode);
-    if (!error.empty()) return error;
+  const bool is_first = stored_fingerprint_ == 0;
+  std::string description = "master key " + fingerprint_text(ring_.master_fingerprint);
+  if (!is_first) {
+    description += stored_fingerprint_ == ring_.master_fingerprint
+                       ? " (unchanged)"
+                       : " (previously " + fingerprint_text(stored_fingerprint_) + ")";
   }
+  description += ", new data key " + key_id_text(ring_.ids.back());
+  if (!is_first) description += std::string(", ") + cause;
+  std::string error = store(ring_, masters_.front(), is_first ? "enable" : "rotate", description);
+  if (!error.empty()) return error;
   keys_.add(ring_.ids.back(), ring_.keys.back());
   activate(ring_);
   log(grey::LogLevel::info, "a new data key is active; the key ring has generation " +
-                                std::to_string(ring_.generation()) +
-                                " and master key fingerprint " +
+                                std::to_string(ring_.generation) + " and master key fingerprint " +
                                 fingerprint_text(ring_.master_fingerprint));
+  return {};
+}
+
+std::string KeyManager::store(const KeyRing& next, const SecretKey& master, const char* operation,
+                              const std::string& description) {
+  const std::string bytes = encode_key_ring(next, master);
+  std::string error = journal_.begin(
+      {next.generation, operation, description + ", " + key_change_time(parts_.clock->wall_ms())});
+  if (error.empty()) error = parts_.write(parts_.data_dir, kKeyRingName, bytes, kKeyRingMode);
+  // A write can also fail after its rename.
+  const bool has_taken_effect =
+      error.empty() ||
+      read_small_file(parts_.data_dir + "/" + kKeyRingName, kMaxKeyRingBytes).content == bytes;
+  journal_.end(has_taken_effect);
+  if (has_taken_effect) {
+    if (&next != &ring_) ring_ = next;
+    stored_fingerprint_ = next.master_fingerprint;
+  }
+  if (error.empty()) error = parts_.write(parts_.data_dir, kKeyRingCopyName, bytes, kKeyRingMode);
+  return error;
+}
+
+UnusedKeys KeyManager::find_unused_keys(grey::DataKeyUser* user) {
+  const auto held_ids = [this] {
+    const std::lock_guard lock(state_mutex_);
+    return held_ids_;
+  };
+  if (held_ids().size() < 2) return {};
+  const SmallFile format = read_small_file(parts_.data_dir + "/" + kFormatName, kMaxFormatBytes);
+  uint32_t level = 0;
+  if (std::string problem; !read_level(format.content, &level, &problem)) {
+    return {.reason = format.error.empty() ? kFormatName + (" " + problem) : format.error};
+  }
+  if (level < kKeyDestructionLevel) {
+    return {.reason = "their destruction needs feature level 6; run greyctl cluster finalize"};
+  }
+  // A rotation during the visit must not expose a key whose latest files the visit has missed.
+  const uint64_t active_key = keys_.active_key();
+  KeyUses uses;
+  if (const grey::Status status = user->visit_key_uses(&uses); !status.ok()) {
+    return {.reason = "cannot examine the files: " + grey::describe(status)};
+  }
+  return uses.unused(held_ids(), active_key, keys_.purposes());
+}
+
+std::string KeyManager::destroy_keys(std::span<const uint64_t> ids) {
+  if (ring_.ids.back() != keys_.active_key() || ring_.master_fingerprint != stored_fingerprint_) {
+    return "a rotation is unfinished; run greyctl encryption rotate";
+  }
+  std::string error;
+  if (!fetch_masters(&error).ok()) return error;
+  const std::vector<SecretKey> masters = std::exchange(masters_, {});
+  const auto master = std::ranges::find(masters, stored_fingerprint_, &SecretKey::fingerprint);
+  if (master == masters.end()) {
+    return "the key provider no longer returns the master key " +
+           fingerprint_text(stored_fingerprint_);
+  }
+  ids = ids.first(std::min(ids.size(), kMaxDestroyedKeys));
+  for (size_t at = 0; at < ids.size() && error.empty(); at += kKeysPerDestruction) {
+    error = remove_keys(ids.subspan(at, std::min(kKeysPerDestruction, ids.size() - at)), *master);
+  }
+  return error;
+}
+
+std::string KeyManager::remove_keys(std::span<const uint64_t> ids, const SecretKey& master) {
+  KeyRing next = ring_;
+  next.remove_keys(ids);
+  std::string description = "destroyed data keys";
+  for (const uint64_t id : ids) description += " " + key_id_text(id);
+  description += ", master key " + fingerprint_text(stored_fingerprint_);
+  std::string error = store(next, master, "destroy", description);
+  if (!error.empty()) return error;
+  for (const uint64_t id : ids) {
+    if (!ring_.contains(id)) keys_.erase(id);
+  }
+  activate(ring_);
+  log(grey::LogLevel::info, description);
   return {};
 }
 
 void KeyManager::activate(const KeyRing& ring) {
   const std::lock_guard lock(state_mutex_);
   keys_.activate(ring.ids.back());
-  state_.data_keys = static_cast<uint32_t>(ring.generation());
-  state_.active_key = ring.ids.back();
+  held_ids_ = ring.ids;
+  state_.data_keys = static_cast<uint32_t>(ring.ids.size());
   state_.active_since_unix_ms = ring.rotated_at_ms;
   set_master_key(&state_, ring.master_fingerprint);
 }
@@ -231,6 +344,7 @@ std::string KeyManager::missing_key_problem() const {
 grey::KeyState KeyManager::current_state() {
   std::unique_lock lock(state_mutex_);
   grey::KeyState state = state_;
+  state.active_key = keys_.active_key();
   lock.unlock();
   state.quarantine_bytes = quarantine_bytes(parts_.data_dir);
   return state;
@@ -253,7 +367,7 @@ grey::Status KeyManager::rotate_keys(bool dry_run, grey::KeyState* out, grey::Er
 
 grey::Status KeyManager::rotate(bool dry_run, grey::KeyState* out, std::string* error) {
   if (const grey::Status status = fetch_masters(error); !status.ok()) return status;
-  *error = dry_run ? next_generation_problem() : write_next_generation();
+  *error = dry_run ? next_generation_problem() : write_next_generation("on request");
   if (!error->empty()) {
     *error += "; keep both the old and the new master key until a rotation succeeds";
     return grey::make_status(grey::StatusCode::io_error, "cannot write the key ring");

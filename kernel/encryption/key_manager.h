@@ -10,6 +10,8 @@
 
 #include "daemon/small_file.h"
 #include "encryption/data_key_set.h"
+#include "encryption/key_journal.h"
+#include "encryption/key_uses.h"
 #include "encryption/stored_ring.h"
 #include "grey/host.h"
 
@@ -30,10 +32,10 @@ struct RestartCheck {
   std::string pending_master_key = {};  // the provider's first key's fingerprint, if not in use
 };
 
-// Creates, opens, heals and rotates a node's key ring. Call fetch(), then one of start(), load()
-// and create() with the directory locked. After that, any thread may use data_keys() and
-// key_state(). Other calls must not overlap. Methods block; those that return a string return an
-// error message, or nothing.
+// Creates, opens, heals, rotates and prunes a node's key ring. Call fetch(), then one of start(),
+// load() and create() with the directory locked. After that, any thread may use data_keys(),
+// key_state(), find_unused_keys() and journal(). Other calls must not overlap. Methods block; those
+// that return a string return an error message, or nothing.
 class KeyManager {
  public:
   explicit KeyManager(KeyManagerParts parts);
@@ -71,13 +73,25 @@ class KeyManager {
   void key_state(grey::KeyState* out);
   grey::Status rotate_keys(bool dry_run, grey::KeyState* out, grey::ErrorText* error);
 
+  // Finds none below feature level 6.
+  UnusedKeys find_unused_keys(grey::DataKeyUser* user);
+  // Removes keys that find_unused_keys() has returned from both copies of the ring. It fetches the
+  // master key, and does not change it. After a failure, find_unused_keys() returns them again.
+  std::string destroy_keys(std::span<const uint64_t> ids);
+
+  KeyJournal& journal() { return journal_; }
+
  private:
   grey::Status fetch_masters(std::string* error);
   grey::Status rotate(bool dry_run, grey::KeyState* out, std::string* error);
   // Fetches again, because a key that the provider never repeats would lock the ring permanently.
   KeyError confirm_first_key();
   std::string next_generation_problem();
-  std::string write_next_generation();
+  std::string write_next_generation(const char* cause);
+  std::string remove_keys(std::span<const uint64_t> ids, const SecretKey& master);
+  // Writes the journal and both copies. `next` becomes `ring_` once one copy has it.
+  std::string store(const KeyRing& next, const SecretKey& master, const char* operation,
+                    const std::string& description);
   std::string mark_format();
   void activate(const KeyRing& ring);
   grey::KeyState current_state();
@@ -85,16 +99,19 @@ class KeyManager {
 
   const KeyManagerParts parts_;
   DataKeySet keys_;
+  KeyJournal journal_{parts_.data_dir, parts_.write};
   StoredRing stored_;  // as load() found it
 
   std::vector<SecretKey> masters_;  // a running node erases them after each use
   bool is_first_key_confirmed_ = false;
   KeyRing ring_;  // includes the keys of failed rotations, which one copy may have
+  uint64_t stored_fingerprint_ = 0;  // of the newest copy's master key
 
   std::atomic<std::chrono::nanoseconds> fetch_time_{std::chrono::nanoseconds::zero()};
 
   std::mutex state_mutex_;
   grey::KeyState state_{};
+  std::vector<uint64_t> held_ids_;  // of the latest ring that both copies had
 };
 
 }  // namespace greyd

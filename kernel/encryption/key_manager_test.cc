@@ -1,158 +1,12 @@
-#include "encryption/key_manager.h"
-
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
-
 #include <chrono>
 #include <future>
-#include <map>
-#include <utility>
 
-#include "daemon/data_dir.h"
 #include "daemon/notice_board.h"
-#include "daemon/temp_dir.h"
+#include "encryption/key_manager_fixture.h"
 #include "encryption/key_monitor.h"
-#include "grey/cipher/record_cipher.h"
-#include "grey/glue/bytes.h"
-#include "grey/glue/status.h"
-#include "host/system_clock.h"
 
-namespace greyd {
+namespace greyd::key_tests {
 namespace {
-
-namespace fs = std::filesystem;
-using ::testing::HasSubstr;
-
-SecretKey master_named(char name) {
-  SecretKey key;
-  key.bytes.fill(static_cast<uint8_t>(name));
-  return key;
-}
-
-std::string fingerprint_of(char name) {
-  return fingerprint_text(master_named(name).fingerprint());
-}
-
-struct ScriptedProvider final : Borrowed<grey::KeyProvider> {
-  std::string names;  // one letter per key
-  bool reachable = true;
-  std::function<void()> during_fetch;
-
-  grey::Status fetch_keys(grey::MasterKeyReceiver* receiver, grey::ErrorText*) noexcept override {
-    if (during_fetch) during_fetch();
-    if (!reachable) return grey::make_status(grey::StatusCode::unreachable, "the service is down");
-    for (const char name : names) receiver->on_master_key(master_named(name).bytes.data());
-    return grey::ok_status();
-  }
-};
-
-struct CapturedLog final : Borrowed<grey::Log> {
-  std::string text;
-
-  bool enabled(grey::LogLevel) noexcept override { return true; }
-  void write(grey::LogLevel, grey::ByteView line) noexcept override { text += grey::text_of(line); }
-};
-
-// A write can stop before it begins, within the temporary file, or after the rename.
-constexpr int kStepsPerWrite = 3;
-constexpr int kNoFault = 1000;
-
-class KeyManagerTest : public ::testing::Test {
- protected:
-  KeyManagerTest() { wipe(); }
-
-  void wipe() {
-    fs::remove_all(dir_.path());
-    records_.clear();
-    EXPECT_TRUE(open_directory());
-  }
-
-  std::unique_ptr<DataDir> open_directory() {
-    std::string error;
-    return DataDir::open(dir_.path(), "0.4.0", {"raft", "rocksdb"}, &error);
-  }
-
-  // The disk fails permanently after `steps`, which leaves what a crash would leave.
-  KeyError restart(const std::string& masters, int steps = kNoFault) {
-    provider_.names = masters;
-    steps_left_ = steps;
-    keys_ = std::make_unique<KeyManager>(
-        KeyManagerParts{dir_.path(), "test", &provider_, &clock_, &log_,
-                        std::bind_front(&KeyManagerTest::write, this)});
-    if (KeyError error = keys_->fetch()) return error;
-    return keys_->start();
-  }
-
-  std::string write(const std::string& directory, const std::string& name, std::string_view content,
-                    mode_t mode) {
-    const int steps = std::exchange(steps_left_, steps_left_ - kStepsPerWrite);
-    if (steps == 1) dir_.write(name + ".tmp", std::string(content.substr(0, 20)));
-    const std::string error = steps >= 2 ? write_small_file(directory, name, content, mode) : "";
-    return steps >= kStepsPerWrite ? error : "injected fault";
-  }
-
-  grey::Status rotate(const std::string& masters, int steps = kNoFault) {
-    provider_.names = masters;
-    steps_left_ = steps;
-    return keys_->rotate_keys(false, &state_, &error_);
-  }
-
-  const grey::KeyState& state() {
-    keys_->key_state(&state_);
-    return state_;
-  }
-
-  // Reads all earlier records, and adds one.
-  bool use_keys() {
-    grey::cipher::RecordCipher cipher(keys_->data_keys(), "test");
-    records_.push_back(cipher.encrypt(grey::view_of("value"), {}));
-    for (const std::string& record : records_) {
-      std::string value;
-      if (!cipher.decrypt(grey::view_of(record), {}, &value).ok() || value != "value") return false;
-    }
-    return true;
-  }
-
-  void expect_healthy_start(const std::string& masters) {
-    ASSERT_EQ(restart(masters).message, "");
-    EXPECT_TRUE(use_keys());
-    EXPECT_EQ(state().master_key, fingerprint_of(masters[0]));
-    EXPECT_EQ(dir_.read(kKeyRingName), dir_.read(kKeyRingCopyName));
-    EXPECT_TRUE(is_encrypted_format(dir_.read(kFormatName)));
-  }
-
-  std::map<std::string, std::string> files() const {
-    std::map<std::string, std::string> all;
-    for (const fs::directory_entry& entry : fs::directory_iterator(dir_.path())) {
-      all[entry.path().filename()] = dir_.read(entry.path().filename());
-    }
-    return all;
-  }
-
-  void expect_refusal(const std::string& masters, KeyError::Cause cause, const std::string& text) {
-    const auto before = files();
-    const KeyError error = restart(masters);
-    EXPECT_EQ(error.cause, cause);
-    EXPECT_THAT(error.message, HasSubstr(text));
-    EXPECT_TRUE(files() == before);
-  }
-
-  static grey::KeyState empty_state() {
-    grey::KeyState state{};
-    state.struct_size = sizeof(state);
-    return state;
-  }
-
-  TempDir dir_;
-  ScriptedProvider provider_;
-  SystemClock clock_;
-  CapturedLog log_;
-  int steps_left_ = kNoFault;
-  std::unique_ptr<KeyManager> keys_;
-  std::vector<std::string> records_;
-  grey::KeyState state_ = empty_state();
-  grey::ErrorText error_ = grey::empty_error_text();
-};
 
 TEST_F(KeyManagerTest, TheRingIsPrivateAndAnOrdinaryStartWritesNothing) {
   expect_healthy_start("a");
@@ -176,16 +30,17 @@ TEST_F(KeyManagerTest, TheMarkInFormatIsIndependentOfTheFeatureLevel) {
 
 TEST_F(KeyManagerTest, EnablingSurvivesACrashAtEveryStep) {
   for (const bool has_data : {false, true}) {
-    for (int step = 0; step < 3 * kStepsPerWrite; ++step) {
+    for (int step = 0; step < kStepsPerChange + kStepsPerWrite; ++step) {
       SCOPED_TRACE(step);
       wipe();
       if (has_data) dir_.write("table", "plaintext");
       EXPECT_EQ(restart("a", step).cause, KeyError::Cause::transient);
       EXPECT_TRUE(open_directory());
-      const bool was_complete = step == 3 * kStepsPerWrite - 1;
+      const bool was_complete = step == kStepsPerChange + kStepsPerWrite - 1;
       EXPECT_EQ(!restart("a", 1), was_complete);
       expect_healthy_start("a");
       EXPECT_EQ(state().data_keys, 1U);
+      EXPECT_EQ(operations(), "enable ");
     }
   }
 }
@@ -193,12 +48,12 @@ TEST_F(KeyManagerTest, EnablingSurvivesACrashAtEveryStep) {
 TEST_F(KeyManagerTest, RotationSurvivesACrashAtEveryStepAndTheLossOfEitherCopy) {
   for (const bool online : {false, true}) {
     for (const char* lost : {"nothing", kKeyRingName, kKeyRingCopyName}) {
-      for (int step = 0; step <= 2 * kStepsPerWrite; ++step) {
+      for (int step = 0; step <= kStepsPerChange; ++step) {
         SCOPED_TRACE(::testing::Message() << online << " " << lost << " " << step);
         wipe();
         expect_healthy_start("a");
         const uint64_t before = state().active_key;
-        const bool completes = step == 2 * kStepsPerWrite;
+        const bool completes = step == kStepsPerChange;
         ASSERT_TRUE(online ? rotate("ba", step).ok() == completes : !restart("ba", step));
         EXPECT_EQ(keys_->data_keys()->active_key() != before, completes);
         EXPECT_TRUE(use_keys());
@@ -214,8 +69,8 @@ TEST_F(KeyManagerTest, RotationSurvivesACrashAtEveryStepAndTheLossOfEitherCopy) 
 
 TEST_F(KeyManagerTest, RepeatedlyFailingRotationsLeaveCopiesOfOneRing) {
   expect_healthy_start("a");
-  EXPECT_FALSE(rotate("ba", 2 * kStepsPerWrite - 1).ok());
-  EXPECT_FALSE(rotate("ba", kStepsPerWrite).ok());
+  EXPECT_FALSE(rotate("ba", kStepsPerChange - 1).ok());
+  EXPECT_FALSE(rotate("ba", 2 * kStepsPerWrite).ok());
   EXPECT_THAT(error_.text, HasSubstr("keep both"));
   expect_healthy_start("b");
 }
@@ -390,4 +245,4 @@ TEST_F(KeyManagerTest, CountsQuarantinedFilesOfAnyAge) {
 
 }  // namespace
 
-}  // namespace greyd
+}  // namespace greyd::key_tests

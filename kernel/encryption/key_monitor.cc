@@ -67,10 +67,14 @@ void KeyMonitor::run() {
   std::unique_lock lock(mutex_);
   while (true) {
     const auto period = is_cheap_ || !result_.problem.empty() ? times_.short_period : times_.period;
-    changed_.wait_for(lock, period, [this] { return checking_ || !notices_; });
+    changed_.wait_for(lock, period,
+                      [this] { return checking_ || !unused_keys_.empty() || !notices_; });
     if (!notices_) break;
     if (!std::exchange(checking_, true)) check_began_ = Clock::now();
+    const std::vector<uint64_t> unused = std::exchange(unused_keys_, {});
+    destroying_ = !unused.empty();
     lock.unlock();
+    if (!unused.empty()) destroy(unused);
     check();
     lock.lock();
   }
@@ -86,6 +90,36 @@ void KeyMonitor::check() {
   if (std::exchange(is_awaited_, false)) retained_until_ = Clock::now() + times_.retention;
   checking_ = false;
   changed_.notify_all();
+}
+
+void KeyMonitor::destroy(const std::vector<uint64_t>& ids) {
+  const std::lock_guard provider_lock(provider_mutex_);
+  std::string error = keys_->destroy_keys(ids);
+  const std::lock_guard lock(mutex_);
+  if (!error.empty()) {
+    error = "cannot destroy the unused data keys: " + error;
+    if (error != destruction_error_) log_->write(grey::LogLevel::warning, grey::view_of(error));
+    next_destruction_ = Clock::now() + times_.short_period;
+  }
+  destruction_error_ = error;
+  destroying_ = false;
+  changed_.notify_all();
+}
+
+bool KeyMonitor::request_destruction(UnusedKeys* unused) {
+  std::unique_lock lock(mutex_);
+  const auto is_idle = [this] { return !destroying_ && unused_keys_.empty(); };
+  // The latest report counts, even if it withdraws keys that are still waiting for the thread.
+  const bool was_idle = is_idle();
+  unused_keys_.clear();
+  if (unused->ids.empty()) return is_idle();
+  if (notices_ && !destroying_ && Clock::now() >= next_destruction_) {
+    unused_keys_ = unused->ids;
+    changed_.notify_all();
+  }
+  if (was_idle) changed_.wait_for(lock, times_.wait, is_idle);
+  if (is_idle() && !destruction_error_.empty()) unused->reason = destruction_error_;
+  return is_idle();
 }
 
 bool KeyMonitor::admit_requested_check() {
@@ -133,6 +167,7 @@ void KeyMonitor::publish(const RestartCheck& result) {
 
 grey::Object* KeyMonitor::query(const char* interface_id) noexcept {
   if (grey::Object* self = Borrowed::query(interface_id)) return self;
+  if (grey::Object* lifecycle = lifecycle_.query(interface_id)) return lifecycle;
   return keys_->data_keys()->query(interface_id);
 }
 
@@ -142,7 +177,7 @@ grey::Status KeyMonitor::rotate_keys(uint32_t dry_run, grey::KeyState* out,
   const grey::Status status = keys_->rotate_keys(dry_run != 0, out, error);
   const std::lock_guard lock(mutex_);
   if (status.ok() && dry_run == 0) publish({});
-  retained_until_ = burst_restored_at_ = {};
+  retained_until_ = burst_restored_at_ = next_destruction_ = {};
   return status;
 }
 
@@ -165,6 +200,25 @@ grey::Status KeyMonitor::check_keys(uint32_t refresh, grey::KeyState* out,
   }
   grey::fill_struct(out, state);
   return grey::ok_status();
+}
+
+grey::Status KeyMonitor::Lifecycle::destroy_unused_keys(grey::DataKeyUser* user,
+                                                        grey::ErrorText* reason) noexcept {
+  UnusedKeys unused = monitor_->keys_->find_unused_keys(user);
+  const bool has_ended = monitor_->request_destruction(&unused);
+  grey::set_error(reason, unused.reason);
+  return has_ended ? grey::ok_status() : grey::make_status(grey::StatusCode::would_block);
+}
+
+void KeyMonitor::Lifecycle::visit_key_changes(grey::KeyChangeVisitor* visitor) noexcept {
+  for (const RingChange& change : monitor_->keys_->journal().changes()) {
+    visitor->key_change(change.generation, change.operation.c_str(), change.description.c_str());
+  }
+}
+
+void KeyMonitor::Lifecycle::acknowledge_key_changes(uint64_t generation) noexcept {
+  const std::string error = monitor_->keys_->journal().acknowledge(generation);
+  if (!error.empty()) monitor_->log_->write(grey::LogLevel::warning, grey::view_of(error));
 }
 
 }  // namespace greyd

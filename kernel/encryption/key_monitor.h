@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "encryption/key_manager.h"
+#include "grey/key_lifecycle.h"
 #include "grey/notices.h"
 
 namespace greyd {
@@ -25,7 +26,8 @@ struct KeyCheckTimes {
 };
 
 // Checks on its own thread that a running node could start again, and publishes the result as a
-// notice. Plugins reach the KeyManager through it, so that checks and rotations never overlap.
+// notice. That thread also destroys keys, which needs the provider too. Plugins reach the
+// KeyManager through the monitor, so that checks, rotations and destructions never overlap.
 class KeyMonitor final : public Borrowed<grey::KeyRotation> {
  public:
   // The pointers are borrowed. `keys` must be started before start().
@@ -48,8 +50,24 @@ class KeyMonitor final : public Borrowed<grey::KeyRotation> {
  private:
   using Clock = std::chrono::steady_clock;
 
+  class Lifecycle final : public Borrowed<grey::KeyLifecycle> {
+   public:
+    explicit Lifecycle(KeyMonitor* monitor) : monitor_(monitor) {}
+
+    grey::Status destroy_unused_keys(grey::DataKeyUser* user,
+                                     grey::ErrorText* reason) noexcept override;
+    void visit_key_changes(grey::KeyChangeVisitor* visitor) noexcept override;
+    void acknowledge_key_changes(uint64_t generation) noexcept override;
+
+   private:
+    KeyMonitor* const monitor_;
+  };
+
   void run();
   void check();
+  void destroy(const std::vector<uint64_t>& ids);
+  // False if a destruction is still in progress. A failed one replaces `unused->reason`.
+  bool request_destruction(UnusedKeys* unused);
   bool admit_requested_check();  // with `mutex_` held
   std::optional<RestartCheck> latest_result(uint32_t refresh);
   void publish(const RestartCheck& result);  // with `mutex_` held
@@ -57,6 +75,7 @@ class KeyMonitor final : public Borrowed<grey::KeyRotation> {
   KeyManager* const keys_;
   grey::Log* const log_;
   const KeyCheckTimes times_;
+  Lifecycle lifecycle_{this};
   // Any provider but a file may call a service that charges for each request.
   const bool is_cheap_;
   std::mutex provider_mutex_;  // locked before `mutex_`
@@ -70,6 +89,10 @@ class KeyMonitor final : public Borrowed<grey::KeyRotation> {
   Clock::time_point retained_until_;
   Clock::time_point burst_restored_at_;
   RestartCheck result_;
+  std::vector<uint64_t> unused_keys_;  // that the thread is to destroy
+  bool destroying_ = false;
+  std::string destruction_error_;
+  Clock::time_point next_destruction_;  // after an error
   std::thread thread_;
 };
 

@@ -18,14 +18,20 @@ inline constexpr size_t kMaxKeyRingBytes = size_t{4} << 20;
 struct KeyRing {
   uint64_t master_fingerprint = 0;
   uint64_t rotated_at_ms = 0;
-  std::vector<uint64_t> ids;    // oldest first
-  std::vector<SecretKey> keys;  // one per id, or none if the ring is locked
+  uint64_t generation = 0;         // increases with each change
+  uint64_t origin = 0;             // the id of the ring's first key, even if that is destroyed
+  std::vector<uint64_t> ids;       // oldest first
+  std::vector<uint64_t> added_in;  // one generation per id
+  std::vector<SecretKey> keys;     // one per id, or none if the ring is locked
 
-  // Each change adds one key, and none is ever removed.
-  size_t generation() const { return ids.size(); }
-  // Whether this is `earlier`, or a later generation of it.
+  bool contains(uint64_t id) const;
+  // Whether this can be `earlier`, or a later generation of it.
   bool extends(const KeyRing& earlier) const;
+
+  // Each of these begins a new generation, and needs an open ring.
   void add_random_key();
+  // Never removes the last key. The result is encoded in version 2, which needs feature level 6.
+  void remove_keys(std::span<const uint64_t> unused);
 };
 
 enum class RingState {

@@ -55,8 +55,46 @@ TEST_F(KeyRingTest, CorruptionNeverLooksLikeAWrongKeyAndEveryByteIsAuthenticated
 }
 
 TEST_F(KeyRingTest, RecognizesANewerVersion) {
-  bytes_[8] = 2;
+  bytes_[8] = 3;
   EXPECT_EQ(decode(with_new_checksum(bytes_)), RingState::newer);
+}
+
+TEST_F(KeyRingTest, OnlyARingThatHasLostAKeyNeedsVersion2) {
+  EXPECT_EQ(bytes_[8], 1);
+  const KeyRing before = ring_;
+  ring_.remove_keys(before.ids);
+  bytes_ = encode_key_ring(ring_, master_);
+  EXPECT_EQ(bytes_[8], 2);
+  ASSERT_EQ(decode(bytes_), RingState::open);
+  EXPECT_EQ(decoded_.generation, 3U);
+  EXPECT_EQ(decoded_.origin, before.ids[0]);
+  EXPECT_EQ(decoded_.ids, std::vector<uint64_t>{before.ids[1]});
+  EXPECT_EQ(decoded_.added_in, std::vector<uint64_t>{2});
+  EXPECT_EQ(decoded_.keys[0].bytes, before.keys[1].bytes);
+  for (size_t at = 0; at + 4 < bytes_.size(); ++at) {
+    std::string changed = bytes_;
+    ++changed[at];
+    EXPECT_NE(decode(with_new_checksum(changed)), RingState::open) << at;
+  }
+}
+
+TEST_F(KeyRingTest, RecognizesItsAncestorsWithoutACommonKey) {
+  const KeyRing ancestor = ring_;
+  KeyRing clone = ring_;
+  clone.add_random_key();
+  ring_.add_random_key();
+  EXPECT_FALSE(ring_.extends(clone));
+  ring_.remove_keys(ancestor.ids);
+  EXPECT_TRUE(ring_.extends(ancestor));
+  EXPECT_FALSE(ancestor.extends(ring_));
+  EXPECT_FALSE(ring_.extends(clone));
+  KeyRing foreign;
+  foreign.add_random_key();
+  EXPECT_FALSE(ring_.extends(foreign));
+  KeyRing pruned_clone = ancestor;
+  pruned_clone.remove_keys({});
+  pruned_clone.remove_keys({});
+  EXPECT_FALSE(pruned_clone.extends(clone));
 }
 
 // Built from docs/formats/encryption.md by another implementation.

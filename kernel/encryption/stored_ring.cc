@@ -92,7 +92,7 @@ StoredRing read_stored_ring(const std::string& data_dir, std::span<const SecretK
   newest = read_ring_copy(data_dir, kKeyRingName, masters);
   other = read_ring_copy(data_dir, kKeyRingCopyName, masters);
   stored.encrypted = is_encrypted_format(format.content) || newest.exists || other.exists;
-  if (other.ring.generation() > newest.ring.generation()) std::swap(newest, other);
+  if (other.ring.generation > newest.ring.generation) std::swap(newest, other);
   if (other.intact() && other.bytes != newest.bytes) other.problem = "is out of date";
   if (stored.encrypted) stored.error = ring_error(data_dir, newest, other, masters);
   return stored;

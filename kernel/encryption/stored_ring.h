@@ -22,7 +22,7 @@ struct RingCopy {
   KeyRing ring;         // of generation 0 unless the copy is intact
   std::string problem;  // such as "is missing"; empty if the copy is intact and current
 
-  bool intact() const { return ring.generation() != 0; }
+  bool intact() const { return ring.generation != 0; }
 };
 
 struct StoredRing {

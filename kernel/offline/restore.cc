@@ -71,7 +71,7 @@ std::string service_directory() {
 bool may_go(const OfflineJob& job, const std::string& name) {
   const std::string service = service_directory();
   for (const char* own : {kFormatName, kHalfRestoredName, kIdentityName, service.c_str(),
-                          SpaceReserve::kName, kKeyRingName, kKeyRingCopyName}) {
+                          SpaceReserve::kName, kKeyRingName, kKeyRingCopyName, kKeyJournalName}) {
     if (name == own || name == std::string(own) + ".tmp") return true;
   }
   const Registry installed = Registry::scan(job.config.plugins.path, ::geteuid());

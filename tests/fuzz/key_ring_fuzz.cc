@@ -20,7 +20,9 @@ bool opens(std::string body, const greyd::SecretKey& master) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const greyd::SecretKey master{};
   greyd::KeyRing ring;
-  ring.ids = {1, 2};
+  ring.ids = ring.added_in = {1, 2};
+  ring.origin = 1;
+  ring.generation = 2 + size % 2;  // both versions
   ring.keys.resize(2);
   std::string valid = encode_key_ring(ring, master);
   valid.resize(valid.size() - sizeof(uint32_t));
