@@ -26,6 +26,7 @@ Object* RocksStorage::query(const char* interface_id) noexcept {
   Object* found = nullptr;
   if (std::string_view(interface_id) == StorageBacklog::kInterfaceId) found = &backlog_;
   if (std::string_view(interface_id) == StorageEncryption::kInterfaceId) found = &encryption_;
+  if (std::string_view(interface_id) == DataKeyUser::kInterfaceId) found = encryption_.key_user();
   if (std::string_view(interface_id) == StorageVerifyRuns::kInterfaceId) found = &runs_;
   if (!found) return PluginBase::query(interface_id);
   retain();

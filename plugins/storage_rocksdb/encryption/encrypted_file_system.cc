@@ -107,25 +107,39 @@ class DecryptingStream final : public rocksdb::FSSequentialFile {
   uint64_t offset_ = 0;
 };
 
-// Even appending is unsafe: a crash or a restored disk image may have shortened the file.
-class SyncOnlyFile final : public rocksdb::FSWritableFile {
+}  // namespace
+
+// Appending in place could reuse the keystream, because a crash or a restored disk image may have
+// shortened the file. So the first append replaces it with a copy under a new salt.
+class EncryptedFileSystem::ReopenedFile final : public rocksdb::FSWritableFile {
  public:
-  SyncOnlyFile(std::unique_ptr<FSWritableFile> file, uint64_t size)
-      : file_(std::move(file)), size_(size) {}
+  ReopenedFile(EncryptedFileSystem* files, std::string path, std::unique_ptr<FSWritableFile> file,
+               uint64_t size)
+      : files_(files), path_(std::move(path)), file_(std::move(file)), size_(size) {}
 
   using FSWritableFile::Append;
-  IOStatus Append(const rocksdb::Slice&, const IOOptions&, IODebugContext*) override {
-    return refuse_overwrite();
+  IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
+                  IODebugContext* debug) override {
+    if (data.empty()) return IOStatus::OK();
+    IOStatus status = is_copy_ ? file_->Append(data, options, debug) : replace_with_copy(data);
+    if (status.ok()) size_ += data.size();
+    return status;
   }
-  IOStatus Truncate(uint64_t, const IOOptions&, IODebugContext*) override {
-    return refuse_overwrite();
+  IOStatus Truncate(uint64_t size, const IOOptions&, IODebugContext*) override {
+    return size == size_ ? IOStatus::OK() : refuse_overwrite();
   }
-  IOStatus Flush(const IOOptions&, IODebugContext*) override { return IOStatus::OK(); }
+  IOStatus Flush(const IOOptions& options, IODebugContext* debug) override {
+    return file_->Flush(options, debug);
+  }
   IOStatus Sync(const IOOptions& options, IODebugContext* debug) override {
-    return file_->Sync(options, debug);
+    return Fsync(options, debug);
   }
   IOStatus Fsync(const IOOptions& options, IODebugContext* debug) override {
-    return file_->Fsync(options, debug);
+    IOStatus status = file_->Fsync(options, debug);
+    if (!status.ok() || !is_copy_) return status;
+    std::unique_ptr<rocksdb::FSDirectory> directory;
+    status = files_->NewDirectory(path_.substr(0, path_.rfind('/')), options, &directory, debug);
+    return status.ok() ? directory->Fsync(options, debug) : status;
   }
   IOStatus Close(const IOOptions& options, IODebugContext* debug) override {
     return file_->Close(options, debug);
@@ -133,11 +147,38 @@ class SyncOnlyFile final : public rocksdb::FSWritableFile {
   uint64_t GetFileSize(const IOOptions&, IODebugContext*) override { return size_; }
 
  private:
-  const std::unique_ptr<FSWritableFile> file_;
-  const uint64_t size_;
-};
+  IOStatus replace_with_copy(const rocksdb::Slice& appended) {
+    constexpr size_t kPieceBytes = 256 << 10;
+    const std::string copy_path = path_ + ".reopened.trash";  // RocksDB deletes a leftover
+    std::unique_ptr<rocksdb::FSRandomAccessFile> source;
+    std::unique_ptr<EncryptedWriter> copy;
+    IOStatus status = files_->NewRandomAccessFile(path_, {}, &source, nullptr);
+    if (status.ok()) status = files_->create(copy_path, {}, &copy);
+    std::string buffer(kPieceBytes, '\0');
+    while (status.ok() && copy->size() < size_) {
+      rocksdb::Slice piece;
+      status = source->Read(copy->size(), buffer.size(), {}, &piece, buffer.data(), nullptr);
+      if (status.ok() && piece.empty()) status = IOStatus::Corruption(path_ + " is truncated");
+      if (status.ok()) status = copy->Append(piece, {}, nullptr);
+    }
+    if (status.ok()) status = copy->Append(appended, {}, nullptr);
+    if (status.ok()) status = copy->Fsync({}, nullptr);
+    if (status.ok()) status = files_->RenameFile(copy_path, path_, {}, nullptr);
+    if (!status.ok()) {
+      files_->DeleteFile(copy_path, {}, nullptr).PermitUncheckedError();
+      return status;
+    }
+    file_ = std::move(copy);
+    is_copy_ = true;
+    return status;
+  }
 
-}  // namespace
+  EncryptedFileSystem* const files_;
+  const std::string path_;
+  std::unique_ptr<FSWritableFile> file_;
+  uint64_t size_;
+  bool is_copy_ = false;
+};
 
 // By its text, because RocksDB wraps some errors in a Corruption.
 bool lacks_key(const rocksdb::Status& status) {
@@ -201,22 +242,41 @@ IOStatus EncryptedFileSystem::NewRandomAccessFile(
 IOStatus EncryptedFileSystem::create(const std::string& path, const FileOptions& options,
                                      std::unique_ptr<EncryptedWriter>* writer) {
   while (true) {
-    FileHeader header{.kind = FileHeader::Kind::encrypted, .key_id = keys_->active_key()};
-    keys_->fill_random(header.salt.data(), header.salt.size());
-    FileCipher cipher(contexts_);
-    std::unique_ptr<rocksdb::FSWritableFile> stored;
-    IOStatus status = load_key(path, header, &cipher);
-    if (status.ok()) status = target()->NewWritableFile(path, options, &stored, nullptr);
-    if (!status.ok()) return status;
-    auto created = std::make_unique<EncryptedWriter>(std::move(stored), cipher);
-    status = created->write_header(header);
-    if (status.ok() && header.key_id == keys_->active_key()) {
-      *writer = std::move(created);
-      return status;
-    }
-    target()->DeleteFile(path, {}, nullptr).PermitUncheckedError();
-    if (!status.ok()) return status;
+    std::unique_lock lock(new_files_mutex_);
+    const auto key = keys_of_new_files_.insert(keys_->active_key());
+    lock.unlock();
+    IOStatus status = create_under(*key, path, options, writer);
+    lock.lock();
+    keys_of_new_files_.erase(key);
+    if (!status.ok() || *writer) return status;
   }
+}
+
+// Leaves `writer` null, and no file, unless the key is still active afterwards.
+IOStatus EncryptedFileSystem::create_under(uint64_t key_id, const std::string& path,
+                                           const FileOptions& options,
+                                           std::unique_ptr<EncryptedWriter>* writer) {
+  writer->reset();
+  FileHeader header{.kind = FileHeader::Kind::encrypted, .key_id = key_id};
+  keys_->fill_random(header.salt.data(), header.salt.size());
+  FileCipher cipher(contexts_);
+  std::unique_ptr<rocksdb::FSWritableFile> stored;
+  IOStatus status = load_key(path, header, &cipher);
+  if (status.ok()) status = target()->NewWritableFile(path, options, &stored, nullptr);
+  if (!status.ok()) return status;
+  auto created = std::make_unique<EncryptedWriter>(std::move(stored), cipher);
+  status = created->write_header(header);
+  if (status.ok() && key_id == keys_->active_key()) {
+    *writer = std::move(created);
+  } else {
+    target()->DeleteFile(path, {}, nullptr).PermitUncheckedError();
+  }
+  return status;
+}
+
+std::vector<uint64_t> EncryptedFileSystem::keys_of_new_files() {
+  const std::lock_guard lock(new_files_mutex_);
+  return {keys_of_new_files_.begin(), keys_of_new_files_.end()};
 }
 
 IOStatus EncryptedFileSystem::NewWritableFile(const std::string& path, const FileOptions& options,
@@ -243,8 +303,10 @@ IOStatus EncryptedFileSystem::ReopenWritableFile(const std::string& path,
   if (stays_plaintext(path)) return target()->ReopenWritableFile(path, options, file, debug);
   uint64_t size = 0;
   IOStatus status = GetFileSize(path, options.io_options, &size, debug);
+  if (status.IsPathNotFound()) return NewWritableFile(path, options, file, debug);
+  file->reset();
   if (status.ok()) status = target()->ReopenWritableFile(path, options, file, debug);
-  if (status.ok()) *file = std::make_unique<SyncOnlyFile>(std::move(*file), size);
+  if (status.ok()) *file = std::make_unique<ReopenedFile>(this, path, std::move(*file), size);
   return status;
 }
 

@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ class EncryptedFileSystem final : public rocksdb::FileSystemWrapper {
   // Busy unless RocksDB is writing to it. See LiveManifest::replace().
   IOStatus rewrite_manifest(const std::string& path, const std::string& copy_path,
                             const LiveManifest::Pause& pause);
+  // The keys of files that are being created, and may have no header yet.
+  std::vector<uint64_t> keys_of_new_files();
 
   IOStatus NewSequentialFile(const std::string& path, const FileOptions& options,
                              std::unique_ptr<rocksdb::FSSequentialFile>* file,
@@ -38,7 +41,7 @@ class EncryptedFileSystem final : public rocksdb::FileSystemWrapper {
   IOStatus NewWritableFile(const std::string& path, const FileOptions& options,
                            std::unique_ptr<rocksdb::FSWritableFile>* file,
                            IODebugContext* debug) override;
-  // The file can only be synced, which is all that an ingestion needs.
+  // A sync, which is all that an ingestion needs, is cheap. The first append copies the file.
   IOStatus ReopenWritableFile(const std::string& path, const FileOptions& options,
                               std::unique_ptr<rocksdb::FSWritableFile>* file,
                               IODebugContext* debug) override;
@@ -66,13 +69,19 @@ class EncryptedFileSystem final : public rocksdb::FileSystemWrapper {
   }
 
  private:
+  class ReopenedFile;
+
   IOStatus load_key(const std::string& path, const FileHeader& header, FileCipher* cipher) const;
   IOStatus create(const std::string& path, const FileOptions& options,
                   std::unique_ptr<EncryptedWriter>* writer);
+  IOStatus create_under(uint64_t key_id, const std::string& path, const FileOptions& options,
+                        std::unique_ptr<EncryptedWriter>* writer);
 
   const std::shared_ptr<rocksdb::FileSystem> disk_;
   DataKeys* const keys_;
   const std::shared_ptr<CipherContexts> contexts_ = std::make_shared<CipherContexts>();
+  std::mutex new_files_mutex_;
+  std::multiset<uint64_t> keys_of_new_files_;
   std::mutex manifest_mutex_;
   std::weak_ptr<LiveManifest> manifest_;  // the latest
 };

@@ -26,7 +26,20 @@ struct FillingDisk final : rocksdb::FileSystemWrapper {
           target()->Append({data.data(), data.size() / (*full ? 2 : 1)}, options, debug);
       return *full ? rocksdb::IOStatus::NoSpace("injected") : status;
     }
+    using FSWritableFileOwnerWrapper::PositionedAppend;
+    rocksdb::IOStatus PositionedAppend(const rocksdb::Slice& data, uint64_t offset,
+                                       const rocksdb::IOOptions& options,
+                                       rocksdb::IODebugContext* debug) override {
+      EXPECT_FALSE(is_truncated) << "RocksDB leaves a write after Truncate() undefined";
+      return target()->PositionedAppend(data, offset, options, debug);
+    }
+    rocksdb::IOStatus Truncate(uint64_t size, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override {
+      is_truncated = true;
+      return target()->Truncate(size, options, debug);
+    }
     const bool* full;
+    bool is_truncated = false;
   };
 
   FillingDisk() : FileSystemWrapper(disk_file_system()) {}
@@ -34,11 +47,13 @@ struct FillingDisk final : rocksdb::FileSystemWrapper {
   rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* file,
                                     rocksdb::IODebugContext* debug) override {
+    if (before_create) std::exchange(before_create, nullptr)();
     rocksdb::IOStatus status = target()->NewWritableFile(path, options, file, debug);
     if (status.ok()) *file = std::make_unique<File>(std::move(*file), &full);
     return status;
   }
   bool full = false;
+  std::function<void()> before_create;
 };
 
 class EncryptedFile : public testing::Test {
@@ -125,11 +140,46 @@ TEST_F(EncryptedFile, NoKeystreamIsUsedTwice) {
   EXPECT_TRUE(append("5678").IsNoSpace());
   EXPECT_TRUE(writer_->Sync({}, nullptr).IsNoSpace());
   ASSERT_TRUE(files_.ReopenWritableFile(path_, {}, &writer_, nullptr).ok());
-  EXPECT_TRUE(append("x").IsNotSupported());
   EXPECT_TRUE(writer_->Sync({}, nullptr).ok());
   std::unique_ptr<rocksdb::FSRandomRWFile> random;
   EXPECT_TRUE(files_.NewRandomRWFile(path_, {}, &random, nullptr).IsNotSupported());
   EXPECT_EQ(contents(), "the same contents12");
+}
+
+TEST_F(EncryptedFile, ReopeningCreatesAFileAndAppendsUnderANewSalt) {
+  path_ = copy_;
+  ASSERT_TRUE(files_.ReopenWritableFile(path_, {}, &writer_, nullptr).ok());
+  ASSERT_TRUE(append(text_).ok() && writer_->Close({}, nullptr).ok());
+  const std::string before = stored();
+  ASSERT_TRUE(files_.ReopenWritableFile(path_, {}, &writer_, nullptr).ok());
+  disk_->full = true;
+  EXPECT_TRUE(append("lost").IsNoSpace());
+  disk_->full = false;
+  EXPECT_TRUE(writer_->Sync({}, nullptr).ok());
+  EXPECT_TRUE(stored() == before);
+  EXPECT_TRUE(append("one").ok() && append("two").ok() && writer_->Sync({}, nullptr).ok());
+  EXPECT_EQ(writer_->GetFileSize({}, nullptr), text_.size() + 6);
+  EXPECT_TRUE(contents() == text_ + "onetwo");
+  EXPECT_NE(decode_file_header(stored()).salt, decode_file_header(before).salt);
+}
+
+TEST_F(EncryptedFile, AFileKeepsItsKeyBeforeItHasAHeader) {
+  const std::vector<uint64_t> taken{keys_.active_key()};
+  disk_->before_create = [&] {
+    keys_.rotate();
+    EXPECT_EQ(files_.keys_of_new_files(), taken);
+  };
+  create("text");
+  EXPECT_EQ(decode_file_header(stored()).key_id, taken[0] + 1);
+  EXPECT_TRUE(files_.keys_of_new_files().empty());
+}
+
+TEST_F(EncryptedFile, TheHeaderSurvivesAZeroedFirstSector) {
+  create(text_);
+  ASSERT_TRUE(
+      rocksdb::WriteStringToFile(disk_.get(), stored().replace(0, 512, 512, '\0'), path_).ok());
+  EXPECT_TRUE(contents() == text_);
+  EXPECT_EQ(size(), text_.size());
 }
 
 TEST_F(EncryptedFile, DirectWritesNeverChangeStoredBytes) {
@@ -142,13 +192,15 @@ TEST_F(EncryptedFile, DirectWritesNeverChangeStoredBytes) {
   EXPECT_FALSE(writer_->use_direct_io());
   std::string expected;
   for (const size_t bytes : {1u, 4094u, 1u, 4095u, 600'000u, 17u}) {
-    const std::string before = stored();
+    const std::string before = stored().substr(0, kFileHeaderBytes + expected.size());
     expected += text_.substr(0, bytes);
     ASSERT_TRUE(append(text_.substr(0, bytes)).ok());
     ASSERT_TRUE(writer_->Sync({}, nullptr).ok());
     EXPECT_TRUE(stored().starts_with(before));
-    EXPECT_TRUE(contents() == expected);
+    EXPECT_TRUE(contents().starts_with(expected));
   }
+  ASSERT_TRUE(writer_->Close({}, nullptr).ok());
+  EXPECT_TRUE(contents() == expected);
 }
 
 TEST_F(EncryptedFile, TheHeaderSurvivesAnyOneByte) {

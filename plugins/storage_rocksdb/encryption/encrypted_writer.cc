@@ -60,13 +60,13 @@ void EncryptedWriter::write_aligned_part(const IOOptions& options, IODebugContex
   std::memmove(buffer_, buffer_ + part.size(), buffered_);
 }
 
-// The tail stays in the buffer, so that a later write of its page repeats the same ciphertext.
+// The tail stays in the buffer, so that a later write of its page repeats the same ciphertext. Its
+// padding stays until Close(), because RocksDB's files allow no write after Truncate().
 bool EncryptedWriter::write_tail(const IOOptions& options, IODebugContext* debug) {
   if (failure_.ok() && buffered_ != 0 && !std::exchange(is_tail_written_, true)) {
     const uint64_t end = kFileHeaderBytes + size_;
     std::memset(buffer_ + buffered_, 0, alignment_ - buffered_);
     failure_ = file_->PositionedAppend({buffer_, alignment_}, end - buffered_, options, debug);
-    if (failure_.ok()) failure_ = file_->Truncate(end, options, debug);
   }
   return failure_.ok();
 }
@@ -101,9 +101,12 @@ IOStatus EncryptedWriter::RangeSync(uint64_t offset, uint64_t size, const IOOpti
 }
 
 IOStatus EncryptedWriter::Close(const IOOptions& options, IODebugContext* debug) {
-  const bool complete = write_tail(options, debug);
+  if (write_tail(options, debug) && std::exchange(buffered_, 0) != 0) {
+    failure_ = file_->Truncate(kFileHeaderBytes + size_, options, debug);
+    if (failure_.ok()) failure_ = file_->Fsync(options, debug);  // an earlier sync had the padding
+  }
   const IOStatus closed = file_->Close(options, debug);
-  return complete ? closed : failure_;
+  return failure_.ok() ? closed : failure_;
 }
 
 IOStatus EncryptedWriter::InvalidateCache(size_t offset, size_t size) {

@@ -53,6 +53,11 @@ std::string encode_file_header(const FileHeader& header) {
 }
 
 FileHeader decode_file_header(std::string_view block) {
+  // No intact plaintext file starts with so many zeros, so a value cannot cause this.
+  if (block.size() >= kFileHeaderBytes && block.find_first_not_of('\0') == kHeaderCopyDistance &&
+      starts_with_magic(block.substr(kHeaderCopyDistance))) {
+    return decode_header_copy(block.substr(kHeaderCopyDistance));
+  }
   if (!starts_with_magic(block)) return {};
   if (block.size() < kFileHeaderBytes) return {.kind = FileHeader::Kind::torn};
   const FileHeader first = decode_header_copy(block);

@@ -61,15 +61,15 @@ IOStatus FileInventory::add_directory(const std::string& directory, StoredFiles*
 IOStatus FileInventory::add_file(const std::string& path, StoredFiles* files) const {
   if (is_bookkeeping_file(path) || files->contains(path)) return IOStatus::OK();
   StoredFile file;
-  // The name of a table is not reused while the database is open.
   const auto known = previous_.find(path);
-  if (known != previous_.end() && known->second.bytes > kFileHeaderBytes &&
-      path.ends_with(".sst")) {
-    file.header = known->second.header;
-  }
   for (const std::string& name : {path, path + std::string(kTrashSuffix)}) {
     IOStatus status = disk_->GetFileSize(name, {}, &file.bytes, nullptr);
     if (status.ok() && file.bytes == 0) break;
+    // The name of a table is not reused while the database is open.
+    if (status.ok() && known != previous_.end() && known->second.bytes == file.bytes &&
+        file.bytes > kFileHeaderBytes && path.ends_with(".sst")) {
+      file.header = known->second.header;
+    }
     if (status.ok() && file.header.kind == FileHeader::Kind::corrupt) {
       status = read_file_header(disk_.get(), name, &file.header);
     }

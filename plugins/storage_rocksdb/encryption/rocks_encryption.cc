@@ -4,6 +4,7 @@
 #include <rocksdb/sst_file_manager.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "grey/glue/sized.h"
 #include "rocks_descriptors.h"
 #include "rocks_options.h"
+#include "rocks_page_cache.h"
 #include "rocks_table_rewriter.h"
 
 namespace grey::rocks {
@@ -39,6 +41,20 @@ bool is_still_in_its_level(rocksdb::DB* db, const rocksdb::LiveFileMetaData& tab
   return std::ranges::any_of(tables, [&](const rocksdb::LiveFileMetaData& live) {
     return live.name == table.name && live.level == table.level;
   });
+}
+
+std::set<std::string> live_table_paths(rocksdb::DB* db) {
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  db->GetLiveFilesMetaData(&tables);
+  std::set<std::string> paths;
+  for (const rocksdb::LiveFileMetaData& table : tables) paths.insert(db->GetName() + table.name);
+  return paths;
+}
+
+rocksdb::IOStatus sync_listed_directory(const std::string& path) {
+  std::unique_ptr<rocksdb::FSDirectory> directory;
+  const rocksdb::IOStatus status = disk_file_system()->NewDirectory(path, {}, &directory, nullptr);
+  return status.ok() ? directory->Fsync({}, nullptr) : status;
 }
 
 Status encryption_is_inactive() {
@@ -92,6 +108,39 @@ Status RocksEncryption::encryption_usage(EncryptionUsage* out) noexcept {
   }
   fill_struct(out, usage);
   return ok_status();
+}
+
+// An open file holds its own derived key, so a table that is already deleted needs no data key.
+Status RocksEncryption::KeyUser::visit_key_uses(DataKeyVisitor* visitor) noexcept {
+  DatabaseFiles* const database = encryption_->files_;
+  if (!database) return encryption_is_inactive();
+  rocksdb::DB* const db = encryption_->engine_->db();
+  visitor->includes_purposes("grey rocksdb ");
+  // First, because such a file has a header by the time it leaves this list.
+  for (const uint64_t key : database->encrypted()->keys_of_new_files()) {
+    visitor->uses_key("a new RocksDB file", key);
+  }
+  std::set<std::string> unseen = live_table_paths(db);
+  // A listing can miss a file that is being renamed, which happens to each file only once.
+  for (int pass = 0; pass < 2; ++pass) {
+    StoredFiles files;
+    const rocksdb::IOStatus listed = database->inventory().list(&files);
+    if (!listed.ok()) return to_status(listed);
+    for (const auto& [path, file] : files) {
+      unseen.erase(path);
+      // What looks like plaintext may have lost its header, or be an archive of encrypted files.
+      if (file.header.kind == FileHeader::Kind::encrypted) {
+        visitor->uses_key(path.c_str(), file.header.key_id);
+      } else {
+        visitor->uses_keys_since(path.c_str(), 0);
+      }
+    }
+  }
+  for (const std::string& path : unseen.empty() ? unseen : live_table_paths(db)) {
+    if (unseen.contains(path)) visitor->keep_all_keys((path + " is missing").c_str());
+  }
+  const rocksdb::IOStatus synced = sync_listed_directory(db->GetName() + kTableFolder);
+  return to_status(synced.ok() ? sync_listed_directory(db->GetName()) : synced);
 }
 
 Status RocksEncryption::start_rewrite() noexcept {

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "encryption/database_files.h"
+#include "grey/key_lifecycle.h"
 #include "rocks_engine.h"
 
 namespace grey::rocks {
@@ -28,9 +29,19 @@ class RocksEncryption final : public InterfaceOf<StorageEncryption> {
   Status encryption_usage(EncryptionUsage* out) noexcept override;
   // The rewrite retries after an obstacle, until no stale file is left.
   Status start_rewrite() noexcept override;
+  DataKeyUser* key_user() { return &key_user_; }
 
  private:
   using SteadyClock = std::chrono::steady_clock;
+
+  class KeyUser final : public InterfaceOf<DataKeyUser> {
+   public:
+    explicit KeyUser(RocksEncryption* owner) : InterfaceOf(owner), encryption_(owner) {}
+    Status visit_key_uses(DataKeyVisitor* visitor) noexcept override;
+
+   private:
+    RocksEncryption* encryption_;
+  };
 
   void run();
   bool rewrite_stale_files();
@@ -43,6 +54,7 @@ class RocksEncryption final : public InterfaceOf<StorageEncryption> {
   bool pause(SteadyClock::duration duration);  // false once stopped
 
   RocksEngine* engine_;
+  KeyUser key_user_{this};
   DatabaseFiles* files_ = nullptr;
   SteadyClock::time_point last_progress_;  // used by the thread only
 

@@ -45,6 +45,14 @@ struct RecordingExaminer final : Examiner {
   std::string moved;
 };
 
+struct ReportedKeys final : DataKeyVisitor {
+  void uses_key(const char*, uint64_t key_id) noexcept override { ids.insert(key_id); }
+  void uses_keys_since(const char*, uint64_t) noexcept override { ids.insert(0); }
+  void keep_all_keys(const char*) noexcept override { ids.insert(0); }
+  void includes_purposes(const char*) noexcept override {}
+  std::set<uint64_t> ids;  // 0: any key
+};
+
 class EncryptedEngine : public testing::Test {
  protected:
   using Contents = std::map<std::string, std::string>;
@@ -202,6 +210,27 @@ class EncryptedEngine : public testing::Test {
   std::map<uint32_t, Contents> model_;
   uint64_t index_ = 0;
 };
+
+TEST_F(EncryptedEngine, AnUnfinishedImportAndAMissingTableKeepTheirKeys) {
+  const auto reported = [this] {
+    ReportedKeys keys;
+    EXPECT_TRUE(encryption_->key_user()->visit_key_uses(&keys).ok());
+    return keys.ids;
+  };
+  open(&keys_);
+  add_table(10);
+  const Ref<RocksImport> import = begin_import();
+  const uint64_t first = keys_.active_key();
+  keys_.rotate();
+  start_rewrite();
+  ASSERT_TRUE(eventually([&] { return usage().active_key_bytes > 2 * kFileHeaderBytes; }));
+  EXPECT_EQ(reported(), (std::set{first, first + 1}));
+  ASSERT_TRUE(import->commit().ok());
+  expect_finished();
+  EXPECT_EQ(reported(), std::set{first + 1});
+  std::filesystem::remove(largest_table());
+  EXPECT_TRUE(reported().contains(0));
+}
 
 TEST_F(EncryptedEngine, WithoutEncryptionTheMarkerIsFound) {
   open(nullptr);
