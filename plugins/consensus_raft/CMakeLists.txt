@@ -24,7 +24,8 @@ grey_add_plugin(consensus_raft
     driver/slow_disk_detector.cc driver/slow_disk_watch.cc log/lane_file_check.cc
     sharing/log_handle.cc sharing/loop_logs.cc sharing/loop_map.cc
     upkeep/lane_search.cc upkeep/lane_survey.cc upkeep/log_remains.cc upkeep/log_upkeep.cc upkeep/salt_search.cc
-    log/encryption/lane_rewriter.cc log/encryption/run_cipher.cc log/encryption/segment_files.cc driver/encryption_face.cc
+    log/encryption/lane_rewriter.cc log/encryption/run_cipher.cc log/encryption/segment_files.cc
+    log/encryption/stray_files.cc driver/encryption_face.cc
   LIBRARIES grey::cipher grey::common raft_core)
 
 if(GREY_BUILD_TESTS)

@@ -156,6 +156,7 @@ class RaftPlugin final : public PluginBase {
     expose(LogRecord::kInterfaceId, upkeep_.record());
     expose(LogRemains::kInterfaceId, &remains_);
     expose(ConsensusEncryption::kInterfaceId, &encryption_);
+    expose(DataKeyUser::kInterfaceId, encryption_.key_user());
   }
 
   Status start(ErrorText* error) noexcept override { return consensus_.start(error); }

@@ -1,6 +1,7 @@
 #include "driver/encryption_face.h"
 
 #include "grey/glue/sized.h"
+#include "log/encryption/stray_files.h"
 #include "log/log_format.h"
 
 namespace grey::raft {
@@ -24,8 +25,28 @@ Status EncryptionFace::encryption_usage(EncryptionUsage* out) noexcept {
             : SegmentFiles(host_->files(), lane_folder(i), keys.get()).add_usage(&usage);
     if (!status.ok()) return status;
   }
+  const StrayFiles strays = find_stray_files(host_->files(), count);
+  usage.plaintext_bytes += strays.bytes;
+  if (strays.bytes != 0) report_obstacle(strays.advice(), &usage);
   fill_struct(out, usage);
   return ok_status();
+}
+
+Status EncryptionFace::KeyUser::visit_key_uses(DataKeyVisitor* visitor) noexcept {
+  Host* const host = face_->host_;
+  if (!query_interface<DataKeys>(host) || face_->lanes_->empty()) return kNoEncryptedLog;
+  visitor->includes_purposes("grey raft ");
+  for (const auto& lane : *face_->lanes_) {
+    if (lane->failed()) {
+      visitor->keep_all_keys("a lane of the Raft log has failed; restart or repair this node");
+      return ok_status();
+    }
+    const Status status = lane->segment_files().visit_key_uses(visitor);
+    if (!status.ok()) return status;
+  }
+  const StrayFiles strays = find_stray_files(host->files(), face_->lanes_->size());
+  if (!strays.example.empty()) visitor->keep_all_keys(strays.advice().c_str());
+  return host->files()->sync_directory(kLogFolder);
 }
 
 Status EncryptionFace::start_rewrite() noexcept {

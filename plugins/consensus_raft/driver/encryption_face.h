@@ -1,5 +1,5 @@
-// The ConsensusEncryption interface. Only the lanes store users' data: a snapshot that is being
-// received goes straight to the state machine.
+// The ConsensusEncryption and DataKeyUser interfaces. Only the lanes store users' data: a snapshot
+// that is being received goes straight to the state machine.
 #ifndef GREY_CONSENSUS_RAFT_DRIVER_ENCRYPTION_FACE_H_
 #define GREY_CONSENSUS_RAFT_DRIVER_ENCRYPTION_FACE_H_
 
@@ -8,6 +8,7 @@
 
 #include "grey/encryption.h"
 #include "grey/glue/plugin.h"
+#include "grey/key_lifecycle.h"
 #include "log/lane.h"
 
 namespace grey::raft {
@@ -20,8 +21,19 @@ class EncryptionFace final : public InterfaceOf<ConsensusEncryption> {
 
   Status encryption_usage(EncryptionUsage* out) noexcept override;
   Status start_rewrite() noexcept override;
+  DataKeyUser* key_user() { return &key_user_; }
 
  private:
+  class KeyUser final : public InterfaceOf<DataKeyUser> {
+   public:
+    explicit KeyUser(EncryptionFace* face) : InterfaceOf(face), face_(face) {}
+    Status visit_key_uses(DataKeyVisitor* visitor) noexcept override;
+
+   private:
+    EncryptionFace* face_;
+  };
+
+  KeyUser key_user_{this};
   Host* host_;
   const std::vector<std::unique_ptr<Lane>>* lanes_;
 };

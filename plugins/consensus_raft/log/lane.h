@@ -134,6 +134,7 @@ class Lane {
   // See grey::EncryptedFiles; only with encryption. Adding the usage blocks.
   void start_rewrite() { rewriter_.start(); }
   Status add_encryption_usage(EncryptionUsage* usage) const { return rewriter_.add_usage(usage); }
+  const SegmentFiles& segment_files() const { return context_.keeper.files(); }
 
  private:
   Lane(Host* host, const LaneOptions& options);

@@ -1,12 +1,28 @@
 #include "encryption/encryption_operator.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "encryption/disk_search.h"
 #include "grey/glue/mark.h"
+#include "grey/glue/ref.h"
+#include "grey/key_lifecycle.h"
 #include "sim_cluster.h"
 
 namespace grey::sim {
+namespace {
+
+// The ids of a machine's keys increase.
+struct OldestNeededKey final : DataKeyVisitor {
+  explicit OldestNeededKey(uint64_t active_key) : id(active_key) {}
+  void uses_key(const char*, uint64_t key) noexcept override { id = std::min(id, key); }
+  void uses_keys_since(const char*, uint64_t key) noexcept override { id = std::min(id, key); }
+  void keep_all_keys(const char*) noexcept override { id = 0; }
+  void includes_purposes(const char*) noexcept override {}
+  uint64_t id;
+};
+
+}  // namespace
 
 EncryptionOperator::EncryptionOperator(SimCluster* cluster)
     : cluster_(cluster),
@@ -18,6 +34,7 @@ EncryptionOperator::EncryptionOperator(SimCluster* cluster)
 void EncryptionOperator::on_boot(testkit::SimProcess* process) {
   const uint32_t number = process->node()->number();
   Machine& machine = machines_.try_emplace(number, number).first->second;
+  machine.oldest_kept_key = 0;
   if (std::exchange(machine.rewriting, false))
     GREY_MARK("encryption: sim: a restart ends a rewrite");
   if (!machine.encrypts && random_.chance(machine.ran_without_keys ? 75 : 50)) {
@@ -37,7 +54,10 @@ void EncryptionOperator::act() {
   cluster_->after_ms(random_.between(1, longest_pause_ms_), [this] { act(); });
   const auto number = static_cast<uint32_t>(random_.between(1, cluster_->size()));
   if (!log_of(number)) return;
-  if (cluster_->node(number).disk().faults().read_error.ok()) checked_usage(number);
+  if (cluster_->node(number).disk().faults().read_error.ok()) {
+    checked_usage(number);
+    destroy_unused_keys(number);
+  }
   if (random_.chance(20)) {
     Machine& machine = machines_.at(number);
     if (machine.rewriting) GREY_MARK("encryption: sim: a rotation during a rewrite");
@@ -89,6 +109,25 @@ EncryptionUsage EncryptionOperator::checked_usage(uint32_t number) {
     }
   }
   return usage;
+}
+
+void EncryptionOperator::destroy_unused_keys(uint32_t number) {
+  testkit::SimNode& node = cluster_->node(number);
+  Machine& machine = machines_.at(number);
+  const Ref<DataKeyUser> log = query_interface<DataKeyUser>(log_of(number));
+  OldestNeededKey needed(machine.keys.active_key());
+  if (!log || !log->visit_key_uses(&needed).ok()) needed.id = 0;
+  if (needed.id > machine.oldest_kept_key) {
+    if (machine.oldest_kept_key != 0) GREY_MARK("encryption: sim: a data key is destroyed");
+    machine.oldest_kept_key = needed.id;
+  }
+  if (machine.oldest_kept_key == 0) return;
+  for (const std::string& path : node.disk().paths_with("raft/")) {
+    if (path.ends_with(".new")) continue;  // a draft of the manifest, which nothing reads
+    if (holds_old_key_id(node.disk().find(path)->content(), machine.oldest_kept_key)) {
+      cluster_->fail(node.name() + " has destroyed a data key that " + path + " uses");
+    }
+  }
 }
 
 std::string EncryptionOperator::wind_up() {

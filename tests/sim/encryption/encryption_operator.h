@@ -29,6 +29,7 @@ class EncryptionOperator {
   struct Machine {
     explicit Machine(uint32_t number) : keys(0xC0DE5A80 + number) {}
     cipher::FakeDataKeys keys;
+    uint64_t oldest_kept_key = 0;  // since the boot, which may be from a restored image
     bool encrypts = false;
     bool ran_without_keys = false;
     bool rewriting = false;
@@ -40,6 +41,8 @@ class EncryptionOperator {
   ConsensusEncryption* log_of(uint32_t number);
   void rewrite(uint32_t number);
   EncryptionUsage checked_usage(uint32_t number);
+  // Notes the keys that a host would destroy, and checks that no file has or gets one of them.
+  void destroy_unused_keys(uint32_t number);
 
   SimCluster* cluster_;
   testkit::SimRandom random_;

@@ -4,6 +4,7 @@
 #include <cerrno>
 
 #include "grey/cipher/fake_data_keys.h"
+#include "log/encryption/stray_files.h"
 #include "log/lane_set.h"
 #include "log/log_format.h"
 #include "log/segment_scan.h"
@@ -17,6 +18,16 @@ namespace {
 struct LaneTestKeys {
   cipher::FakeDataKeys keys_{0xC0DE0001};
   cipher::FakeDataKeys foreign_keys_{0xC0DE0002};
+};
+
+struct OldestLaneKey final : DataKeyVisitor {
+  void uses_key(const char*, uint64_t key_id) noexcept override { id = std::min(id, key_id); }
+  void uses_keys_since(const char*, uint64_t key_id) noexcept override {
+    id = std::min(id, key_id);
+  }
+  void keep_all_keys(const char*) noexcept override { id = 0; }
+  void includes_purposes(const char*) noexcept override {}
+  uint64_t id = UINT64_MAX;  // the fake ids increase
 };
 
 class EncryptedLaneTest : protected LaneTestKeys, public LaneTest {
@@ -57,6 +68,11 @@ class EncryptedLaneTest : protected LaneTestKeys, public LaneTest {
     EncryptionUsage result{};
     EXPECT_TRUE(lane_->add_encryption_usage(&result).ok());
     return result;
+  }
+  uint64_t oldest_needed_key() {
+    OldestLaneKey oldest;
+    EXPECT_TRUE(lane_->segment_files().visit_key_uses(&oldest).ok());
+    return oldest.id;
   }
   uint64_t outdated_bytes() { return usage().plaintext_bytes + usage().old_key_bytes; }
   void rewrite(
@@ -107,6 +123,32 @@ class EncryptedLaneTest : protected LaneTestKeys, public LaneTest {
   Client client_;
   LaneGroup* group_ = nullptr;
 };
+
+TEST_F(EncryptedLaneTest, NeedsAKeyUntilItsLastFileIsGone) {
+  boot(nullptr);
+  append_runs(5);
+  boot(&keys_);
+  EXPECT_EQ(oldest_needed_key(), 0u);
+  for (int round = 0; round < 2; ++round) {
+    flush_engine();
+    rewrite();
+    const uint64_t key = keys_.active_key();
+    append_runs(5);
+    keys_.rotate();
+    EXPECT_EQ(oldest_needed_key(), key);
+  }
+  ASSERT_TRUE(write_out(&files_, options_.folder, options_.folder + "/damaged-9", 10).ok());
+  EXPECT_EQ(oldest_needed_key(), 0u);
+}
+
+TEST_F(EncryptedLaneTest, FindsFilesThatAreNotItsOwn) {
+  boot(&keys_);
+  EXPECT_EQ(find_stray_files(&files_, 1).example, "");
+  const std::string copy = options_.folder + "/copy";
+  ASSERT_TRUE(write_out(&files_, options_.folder, copy, 10).ok());
+  EXPECT_EQ(find_stray_files(&files_, 1).example, copy);
+  EXPECT_EQ(find_stray_files(&files_, 1).bytes, 10u);
+}
 
 TEST_F(EncryptedLaneTest, ANewLaneNeverHasPlaintext) {
   disk_.on_operation = [](DiskOp, const std::string&, FileContent*, uint64_t, ByteView bytes) {

@@ -105,4 +105,26 @@ Status SegmentFiles::add_usage(EncryptionUsage* usage) const {
   return ok_status();
 }
 
+// Writes in flight need no report. They go to the current segment, which keeps all keys since its
+// oldest one, and that key is no later than the key of a segment that is being prepared.
+Status SegmentFiles::visit_key_uses(DataKeyVisitor* visitor) const {
+  std::unique_lock lock(mutex_);
+  SegmentSizes found;
+  const Status status = files_->list(folder_.c_str(), &found);
+  if (!status.ok()) return status;
+  for (const auto& [path, key] : oldest_keys_) visitor->uses_keys_since(path.c_str(), key);
+  for (const auto& [name, size] : found.by_name) {
+    const std::string path = folder_ + "/" + name;
+    if (!oldest_keys_.contains(path)) visitor->uses_keys_since(path.c_str(), key_in_name(name));
+  }
+  lock.unlock();
+  // A start needs every key that the stored manifest names.
+  const Result<Manifest> manifest = load_manifest(files_, folder_);
+  if (!manifest.ok()) return manifest.status();
+  for (const SegmentInfo& segment : manifest.value().segments) {
+    visitor->uses_keys_since(manifest_path(folder_).c_str(), segment.oldest_key);
+  }
+  return files_->sync_directory(folder_.c_str());
+}
+
 }  // namespace grey::raft

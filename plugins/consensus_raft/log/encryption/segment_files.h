@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "grey/encryption.h"
+#include "grey/key_lifecycle.h"
 #include "log/manifest.h"
 
 namespace grey::raft {
@@ -33,6 +34,8 @@ class SegmentFiles {
 
   // Adds the files that are in the directory now. Requires encryption.
   Status add_usage(EncryptionUsage* usage) const;
+  // See grey::DataKeyUser. Requires encryption.
+  Status visit_key_uses(DataKeyVisitor* visitor) const;
 
  private:
   Files* files_;
