@@ -56,6 +56,15 @@ TEST(RewriteProgressTest, WaitsALimitedTimeForTheRewriteToEnd) {
   EXPECT_THROW(progress.update(encrypted("true"), kLongestStall / 2), Failure);
 }
 
+TEST(RewriteProgressTest, NamesWhatKeepsAnOldDataKey) {
+  const auto note = [](const char* node) { return old_keys_note(boost::json::parse(node)); };
+  EXPECT_EQ(note(R"({"id":"a"})"), "");
+  EXPECT_EQ(note(R"({"id":"a", "data_keys":null})"), "");
+  EXPECT_EQ(note(R"({"id":"a", "data_keys":1})"), "");
+  EXPECT_EQ(note(R"({"id":"a", "data_keys":3, "old_keys_reason":"why"})"),
+            "a: 2 old data keys remain: why\n");
+}
+
 // The removable keys when one member changes from "old" to "new", and another reports `other`.
 std::string verdict_with(const std::string& other, bool is_preview = false) {
   const auto result = with_nodes(R"({"previous_master_key":"old", "master_key":"new"},)" + other);

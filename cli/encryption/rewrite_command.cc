@@ -73,6 +73,16 @@ boost::json::value follow_rewrite(Context& context, boost::json::value status,
   return status;
 }
 
+std::string remaining_keys_text(const boost::json::value& status) {
+  std::string notes;
+  bool is_complete = true;
+  for (const boost::json::value& node : array_field(status, "nodes")) {
+    notes += old_keys_note(node);
+    is_complete = is_complete && !field(node, "data_keys").empty();
+  }
+  return notes.empty() && is_complete ? "Each member has only its active data key.\n" : notes;
+}
+
 int rewrite_files(Context& context) {
   const auto deadline = wait_deadline(context);
   fetch_status(context.api());  // explains an older release
@@ -88,10 +98,12 @@ int rewrite_files(Context& context) {
   if (context.json()) return kDone;
   if (field(result.document, "state") == "encrypted") {
     context.out() << "All data is encrypted under the active keys" << unchanged_suffix(context)
-                  << ".\n";
+                  << ".\n"
+                  << remaining_keys_text(result.document);
   } else {
-    context.out() << (is_true(result.document, "changed") ? "The rewrite has started"
-                                                          : "Only quarantined files are left")
+    context.out() << (is_true(result.document, "changed")
+                          ? "The rewrite has started"
+                          : "Only quarantined or unknown files are left")
                   << "; see greyctl encryption status.\n";
   }
   return kDone;
@@ -108,7 +120,9 @@ Command rewrite_command() {
           "The members rewrite their files in the background, and keep serving. The command\n"
           "waits until nothing is left, and resumes the rewrite on a node that restarts.\n"
           "It exits 1 if a member has encryption off or is unreachable at the start, if one\n"
-          "is blocked or unreachable for 2m, or if quarantined files remain.",
+          "is blocked or unreachable for 2m, or if quarantined or unknown files remain.\n"
+          "From feature level 6, each member then destroys its old data keys. The output\n"
+          "says which members still have one, and why.",
       .flags = {{.name = "no-wait", .value = "", .help = "start the rewrite and return"},
                 {.name = "wait", .value = "TIME", .help = "exit 1 after TIME (default: no limit)"}},
       .examples = {{"greyctl encryption rewrite", "after enabling encryption or rotating keys"}},

@@ -7,10 +7,27 @@
 #include "json_view.h"
 
 namespace greyctl::encryption {
+namespace {
+
+std::string old_keys_text(const boost::json::value& node) {
+  if (field(node, "data_keys").empty()) return "";  // also from a release before 0.5.0
+  const uint64_t keys = count_field(node, "data_keys");
+  if (keys < 2) return "";
+  return std::to_string(keys - 1) + (keys == 2 ? " old data key remains" : " old data keys remain");
+}
+
+}  // namespace
 
 uint64_t bytes_to_rewrite(const boost::json::value& node) {
   if (field(node, "state") != "partial") return 0;
   return count_field(node, "plaintext_bytes") + count_field(node, "old_key_bytes");
+}
+
+std::string old_keys_note(const boost::json::value& node) {
+  const std::string keys = old_keys_text(node);
+  if (keys.empty()) return "";
+  const std::string reason = field(node, "old_keys_reason");
+  return field(node, "id") + ": " + keys + (reason.empty() ? "" : ": " + reason) + "\n";
 }
 
 bool is_rewrite_finished(const boost::json::value& status) {
@@ -22,7 +39,7 @@ bool is_rewrite_finished(const boost::json::value& status) {
 RewriteStep RewriteProgress::update(const boost::json::value& status,
                                     std::chrono::milliseconds elapsed) {
   RewriteStep step;
-  std::string quarantine;
+  std::string leftovers;
   for (const boost::json::value& node : array_field(status, "nodes")) {
     const std::string id = field(node, "id");
     const std::string state = field(node, "state");
@@ -37,7 +54,8 @@ RewriteStep RewriteProgress::update(const boost::json::value& status,
     if (state == "partial") {
       const uint64_t left = bytes_to_rewrite(node);
       if (left == 0) {
-        quarantine = field(node, "id") + ": " + reason;
+        leftovers = field(node, "id") + ": " + reason;
+        if (const std::string keys = old_keys_text(node); !keys.empty()) leftovers += ". " + keys;
         continue;
       }
       if (left < progress.left_bytes) progress.stalled = {};
@@ -54,8 +72,8 @@ RewriteStep RewriteProgress::update(const boost::json::value& status,
                     "the rewrite makes no progress on " + field(node, "id") + ": " + reason);
     }
   }
-  if (step.left_bytes == 0 && step.waiting_for.empty() && !quarantine.empty()) {
-    throw Failure(kFailed, "all live data is rewritten, but on " + quarantine);
+  if (step.left_bytes == 0 && step.waiting_for.empty() && !leftovers.empty()) {
+    throw Failure(kFailed, "all live data is rewritten, but on " + leftovers);
   }
   return step;
 }

@@ -15,6 +15,9 @@ inline constexpr std::chrono::milliseconds kLongestStall = std::chrono::minutes(
 // Of an element of the status document's "nodes"; 0 if it is off or unknown.
 uint64_t bytes_to_rewrite(const boost::json::value& node);
 
+// A line that says how many old data keys that node has, and why; empty if it has none.
+std::string old_keys_note(const boost::json::value& node);
+
 // Whether all data is encrypted and every node has ended its rewrite, which happens slightly later.
 bool is_rewrite_finished(const boost::json::value& status);
 

@@ -24,7 +24,7 @@ int show_status(Context& context) {
   }
   context.out() << "Encryption at rest: " << field(status, "state") << "\n\n";
   Table table({"NODE", "STATE", "PROVIDER", "MASTER KEY", "ROTATED", "PLAINTEXT", "OLD KEYS",
-               "ACTIVE KEY", "QUARANTINE"});
+               "ACTIVE KEY", "QUARANTINE", "UNKNOWN", "DATA KEYS"});
   std::string notes;
   bool needs_rewrite = false;
   for (const boost::json::value& node : nodes) {
@@ -35,7 +35,7 @@ int show_status(Context& context) {
     table.add_row({field(node, "id"), field(node, "state") + (is_rewriting ? " (rewriting)" : ""),
                    field(node, "provider"), field(node, "master_key"), field(node, "rotated_at"),
                    size("plaintext_bytes"), size("old_key_bytes"), size("active_key_bytes"),
-                   size("quarantine_bytes")});
+                   size("quarantine_bytes"), size("unknown_bytes"), field(node, "data_keys")});
     const std::string note = field(node, "error") + field(node, "obstacle");
     if (!note.empty()) notes += field(node, "id") + ": " + note + "\n";
     if (const std::string problem = field(node, "key_problem"); !problem.empty()) {
@@ -48,6 +48,7 @@ int show_status(Context& context) {
       notes += field(node, "id") + ": a rotation is pending, to master key " + key +
                "; run greyctl encryption rotate\n";
     }
+    notes += old_keys_note(node);
     needs_rewrite = needs_rewrite || (bytes_to_rewrite(node) != 0 && !is_rewriting);
   }
   table.print(context.out(), context.colour());
@@ -64,8 +65,9 @@ Command status_command() {
           .summary = "Show how much of each node's data is encrypted at rest",
           .details =
               "A node is encrypted if all its data is under its active data key, and partial if\n"
-              "some is plaintext, under an old key or in the quarantine. Otherwise it is\n"
-              "off, or unknown if it does not respond. Master keys are shown as fingerprints.\n"
+              "some is plaintext, under an old key, in the quarantine or in unknown files.\n"
+              "Otherwise it is off, or unknown if it does not respond. Master keys are shown\n"
+              "as fingerprints. A note says why a node still has old data keys.\n"
               "Each node also checks that it has the keys for a restart.\n"
               "The command needs no quorum, and exits 0 in any state.",
           .flags = {},

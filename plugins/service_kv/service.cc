@@ -25,6 +25,7 @@
 #include "diagnostics/diagnostics.h"
 #include "encryption/encryption_admin.h"
 #include "encryption/export_reader.h"
+#include "encryption/key_audit.h"
 #include "events/event_recorder.h"
 #include "grey/glue/memory_share.h"
 #include "hot/hot_storage.h"
@@ -285,7 +286,11 @@ void KvPlugin::make_access_components() {
 
 void KvPlugin::make_encryption_components(RuleStore* rules) {
   Components& parts = *components_;
-  auto* own = parts.add<NodeEncryption>(host(), [rules] { return rules->rewrite(); });
+  auto* audit = parts.add<KeyAudit>(host(), gateway_.access()->audit);
+  const NodeEncryption::Hooks hooks{.rewrite_rules = [rules] { return rules->rewrite(); },
+                                    .await_rules = [rules] { return rules->saved(); },
+                                    .audit_keys = [audit] { return audit->catch_up(); }};
+  auto* own = parts.add<NodeEncryption>(host(), hooks);
   parts.add<EncryptionAdmin>(host()->loop(0), rpc_.get(), gatherer_, own)
       ->add_actions(actions_);
   parts.add<ExportReader>(host())->add_actions(actions_);

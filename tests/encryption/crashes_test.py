@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Kills a node at each step of enabling, rotation and rewriting. It has no replicas that could hide a loss.
+"""Kills a node at each step of enabling, rotation, rewriting and the destruction of keys.
+
+The node has no replicas that could hide a loss.
 
 --sample covers every step on the key ring and FORMAT, and a few of the others.
 """
@@ -119,6 +121,8 @@ class Crashes(CrashSweep):
         self.node.kill()
         self.cluster.set_keys(self.cluster.key)
         self.cluster.restart(self.node)
+        master_key, = self.cluster.reported("master_key")
+        self.cluster.wait_key_event("rotate", f"master key {master_key} (previously")
 
     def test_enabling(self):
         self.prepare(encrypted=False)
@@ -154,6 +158,28 @@ class Crashes(CrashSweep):
 
         self.prepare(encrypted=False)
         self.sweep(rewrite, self.check_rewrite_finishes, stride=SAMPLE_STRIDE if Settings.sample else 1)
+
+    def test_destruction(self):
+        def destroy(step):
+            self.cluster.restart(self.node)
+            self.cluster.greyctl("encryption", "rotate")
+            self.cluster.write(count=2)
+            self.cluster.wait_key_event("rotate", "on request")
+            wait_until(lambda: not Path(self.node.data_dir, "keyring.changes").exists(), PATIENCE_S, "the audit")
+            self.arm(step)
+            self.until_killed_or(lambda: self.node.call(None, "POST", "/v1/encryption/rewrite", {}).status == 200)
+            self.until_killed_or(lambda: self.node.document("/v1/encryption")["nodes"][0]["data_keys"] == 1)
+
+        def check():
+            self.rewrite()
+            self.assertEqual(self.cluster.reported("data_keys"), [1])
+            self.cluster.wait_key_event("destroy", first_key)
+            self.node.kill()
+            self.cluster.restart(self.node)
+
+        self.prepare(encrypted=True)
+        first_key = Path(self.saved, "keyring").read_bytes()[24:32][::-1].hex()
+        self.sweep_key_change(destroy, check)
 
 
 if __name__ == "__main__":

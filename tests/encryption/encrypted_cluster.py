@@ -99,6 +99,14 @@ class EncryptedCluster(AccessCluster):
     def reported(self, field: str) -> list[Any]:
         return [node.get(field) for node in sorted(self.status()["nodes"], key=lambda node: node["id"])]
 
+    def wait_key_event(self, operation: str, text: str, count: int = 1) -> None:
+        """Waits until the audit log has exactly `count` such key changes."""
+        def matches() -> list[Any]:
+            return [event for event in self.audit("action")
+                    if event["operation"] == f"encryption/keys/{operation}" and text in event["object"]]
+
+        wait_until(lambda: len(matches()) == count, PATIENCE_S, lambda: f"{operation} {text}: {matches()}", 0.1)
+
     def restart(self, *nodes: AccessNode) -> None:
         """A graceful stop flushes the engine's tables."""
         for node in nodes:

@@ -4,7 +4,7 @@ import json
 import shutil
 from pathlib import Path
 
-from encrypted_cluster import EncryptionTest, new_key
+from encrypted_cluster import EncryptionTest, metric, new_key
 from harness import PATIENCE_S, main, wait_until
 from markers import Markers
 
@@ -74,7 +74,52 @@ class Operations(EncryptionTest):
         cluster.start().wait_healthy()
         self.rewrite()
         self.assertEqual(cluster.reported("master_key"), [current] * 3)
+        self.assertEqual(cluster.reported("data_keys"), [1] * 3)
         self.assert_intact()
+
+    def test_old_keys_are_destroyed_once_no_file_can_use_them(self):
+        cluster = self.start(1)
+        node, = cluster.nodes
+        data = Path(node.data_dir)
+        cluster.set_role("reader", read=[""])
+        cluster.write()
+        self.assertEqual(node.stop(), 0)
+        image = shutil.copytree(data, Path(cluster.directory, "image"))
+        cluster.restart(node)
+        (master_key,), (first_key,) = cluster.reported("master_key"), cluster.reported("data_key")
+        cluster.wait_key_event("enable", f"master key {master_key}, new data key {first_key}")
+        (data / "lost+found").mkdir()
+        strays = [data / "old/data", data / "quarantine/file", data / "raft/copy", data / "rocksdb/copy"]
+        strays[0].parent.mkdir()
+        strays[0].write_text("unknown")
+        cluster.greyctl("encryption", "rotate")
+        self.assertRegex(cluster.greyctl("encryption", "rewrite", succeeds=False),
+                         r"unknown files that may be plaintext \(old\).*1 old data key remains")
+        for stray, following in zip(strays, [*strays[1:], None]):
+            status, = cluster.status()["nodes"]
+            self.assertEqual((status["state"], status["data_keys"]), ("partial", 2), status)
+            self.assertIn(str(stray.relative_to(data)).removesuffix("/data"), status["old_keys_reason"])
+            self.assertIn("1 old data key remains", cluster.greyctl("encryption", "status"))
+            if following:
+                following.parent.mkdir(exist_ok=True)
+                following.write_text("unknown")
+            stray.unlink()
+        self.assertIn("only its active data key", cluster.greyctl("encryption", "rewrite"))
+        self.assertEqual(metric(node, "grey_encryption_data_keys"), 1)
+        cluster.wait_key_event("destroy", first_key)
+        node.kill()
+        node.greyctl(None, "fsck")
+        (data / "keyring").write_text("garbage")
+        node.greyctl(None, "repair")
+        cluster.restart(node)
+        self.assert_intact()
+
+        node.kill()
+        for name in ("keyring", "keyring.copy"):
+            shutil.copy(data / name, image)
+        shutil.rmtree(data)
+        image.rename(data)
+        self.assertIn("data key", node.greyctl(None, "fsck", succeeds=False).stderr)
 
     def test_a_running_node_survives_a_lost_key(self):
         cluster = self.start(1)

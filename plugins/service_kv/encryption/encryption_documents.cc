@@ -25,6 +25,22 @@ bool has_bytes(const json::object& node, const char* name) {
   return bytes && bytes->is_number() && *bytes != 0;
 }
 
+// Of the files that no rewrite replaces.
+std::string leftover_files_text(const NodeEncryptionState& state) {
+  std::string text;
+  if (state.keys.quarantine_bytes != 0) {
+    text =
+        "the quarantine directory has files that may be plaintext or under an old key, and are "
+        "never rewritten; delete them when you no longer need them";
+  }
+  if (state.unknown_bytes == 0) return text;
+  std::string paths;
+  for (const std::string& path : state.unknown_files) paths += (paths.empty() ? "" : ", ") + path;
+  return text + (text.empty() ? "" : "; ") +
+         "the data directory has unknown files that may be plaintext (" + paths +
+         "); delete them or move them away";
+}
+
 json::object encryption_status_of(const NodeEntries& nodes) {
   std::set<std::string> states;
   for (const json::object& node : nodes) states.insert(text_at(node, "state"));
@@ -37,7 +53,7 @@ json::object encryption_status_of(const NodeEntries& nodes) {
 
 // Succeeds only if every member has. A failure keeps the fields of `result`.
 Document all_members_document(const NodeEntries& nodes, const char* action, bool is_dry_run,
-                              json::object result) {
+                              json::object result, const char* others = "") {
   size_t failed = 0;
   std::string first;
   for (const json::object& node : nodes) {
@@ -47,8 +63,9 @@ Document all_members_document(const NodeEntries& nodes, const char* action, bool
   }
   if (failed == 0 && is_dry_run) return preview_document(flag_at(result, "changed"));
   if (failed == 0) return {200, json::serialize(result)};
-  const std::string message = std::string("cannot ") + action + " on " + std::to_string(failed) +
-                              " of " + std::to_string(nodes.size()) + " members; " + first;
+  std::string message = std::string("cannot ") + action + " on " + std::to_string(failed) + " of " +
+                        std::to_string(nodes.size()) + " members; " + first;
+  if (!is_dry_run && failed < nodes.size()) message += others;
   Document failure = error_document(409, "incomplete", message, false);
   if (is_dry_run) return failure;
   result["error"] = fields_of(failure.json)["error"];
@@ -75,20 +92,25 @@ json::object node_entry(const NodeEncryptionState& state) {
   set("old_key_bytes", state.old_key_bytes);
   set("active_key_bytes", state.active_key_bytes);
   set("quarantine_bytes", state.keys.quarantine_bytes);
+  set("unknown_bytes", state.unknown_bytes);
+  json::array unknown_files;
+  for (const std::string& path : state.unknown_files) unknown_files.emplace_back(to_utf8(path));
+  set("unknown_files", unknown_files);
+  set("data_keys", state.keys.data_keys);
   out["rewriting"] = state.rewriting;
   if (!state.key_problem.empty()) out["key_problem"] = to_utf8(state.key_problem);
   if (!state.pending_master_key.empty()) out["pending_master_key"] = state.pending_master_key;
   if (state.is_key_check_pending) out["key_check_pending"] = true;
   if (state.has_systemd_credentials) out["systemd_credentials"] = true;
   if (!is_measured) return out;
-  const bool is_rewritten = state.plaintext_bytes == 0 && state.old_key_bytes == 0;
-  out["state"] = is_rewritten && state.keys.quarantine_bytes == 0 ? "encrypted" : "partial";
-  if (!is_rewritten && !state.obstacle.empty()) out["obstacle"] = to_utf8(state.obstacle);
-  if (is_rewritten && state.keys.quarantine_bytes != 0) {
-    out["obstacle"] =
-        "the quarantine directory has files that may be plaintext or under an old key, and are "
-        "never rewritten; delete them when you no longer need them";
+  if (state.keys.data_keys > 1 && !state.old_keys_reason.empty()) {
+    out["old_keys_reason"] = to_utf8(state.old_keys_reason);
   }
+  const bool is_rewritten = state.plaintext_bytes == 0 && state.old_key_bytes == 0;
+  const std::string leftovers = leftover_files_text(state);
+  out["state"] = is_rewritten && leftovers.empty() ? "encrypted" : "partial";
+  const std::string& obstacle = is_rewritten ? leftovers : state.obstacle;
+  if (!obstacle.empty()) out["obstacle"] = to_utf8(obstacle);
   return out;
 }
 
@@ -116,7 +138,8 @@ Document rewrite_document(const NodeEntries& nodes, bool is_dry_run) {
   out["changed"] = std::ranges::any_of(nodes, [](const json::object& node) {
     return has_bytes(node, "plaintext_bytes") || has_bytes(node, "old_key_bytes");
   });
-  return all_members_document(nodes, "start the rewrite", is_dry_run, std::move(out));
+  return all_members_document(nodes, "start the rewrite", is_dry_run, std::move(out),
+                              ". The other members have started it");
 }
 
 Document rotation_document(const NodeEntries& nodes, bool is_dry_run) {

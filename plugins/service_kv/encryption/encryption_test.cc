@@ -30,6 +30,26 @@ struct PlaintextLog final : testkit::Service<ConsensusEncryption> {
   int rewrites = 0;
 };
 
+struct ReportingStore final : testkit::Service<EncryptedFiles> {
+  struct User final : testkit::Service<DataKeyUser> {
+    Status visit_key_uses(DataKeyVisitor*) noexcept override { return ok_status(); }
+  };
+  Object* query(const char*) noexcept override { return reports ? &user : nullptr; }
+  Status encryption_usage(EncryptionUsage*) noexcept override { return ok_status(); }
+  Status start_rewrite() noexcept override { return ok_status(); }
+  User user;
+  bool reports = true;
+};
+
+struct KeyReport final : DataKeyVisitor {
+  void uses_key(const char*, uint64_t key_id) noexcept override { ids.insert(key_id); }
+  void uses_keys_since(const char*, uint64_t key_id) noexcept override { ids.insert(key_id); }
+  void keep_all_keys(const char* reason) noexcept override { reasons += reason; }
+  void includes_purposes(const char*) noexcept override {}
+  std::set<uint64_t> ids;
+  std::string reasons;
+};
+
 Async<bool> fail_to_save_rules() {
   co_return false;
 }
@@ -76,6 +96,22 @@ class EncryptionTest : public ::testing::Test {
     return result;
   }
 
+  KeyReport report() {
+    const EncryptedStore stores[] = {{"the engine", &store_}, {"the log", &store_}};
+    KeyReport out;
+    NodeKeyUses uses({host_.files(), &keys_, stores, &plugins_, keys_.active_key()});
+    EXPECT_TRUE(uses.visit_key_uses(&out).ok());
+    return out;
+  }
+  void add_file(const std::string& directory, const std::string& name, const std::string& bytes) {
+    EXPECT_TRUE(host_.files()->make_directory(directory.c_str()).ok());
+    write(directory + "/" + name, bytes);
+  }
+
+  ReportingStore store_;
+  LoadedPlugins plugins_ = loaded_plugins(R"({"plugins":[{"name":"rocksdb", "kind":"storage"},
+      {"name":"feed", "kind":"extension", "sdk":"1.3"},
+      {"name":"kms", "kind":"key_provider", "sdk":"1.2"}]})");
   cipher::FakeDataKeys keys_;
   cipher::FakeDataKeys other_keys_{2};
   testkit::FakeHost host_;
@@ -142,7 +178,7 @@ TEST_F(EncryptionTest, ANodeSumsItsFilesAndRewritesOnlyOnRequest) {
   PlaintextLog log;
   host_.interfaces[ConsensusEncryption::kInterfaceId] = &log;
   const uint64_t rules_bytes = save_rules(nullptr).size();
-  NodeEncryption node(&host_, fail_to_save_rules);
+  NodeEncryption node(&host_, {.rewrite_rules = fail_to_save_rules});
   node.set_topology(nullptr);
   EXPECT_EQ(state_of(&node, false).plaintext_bytes, 1000 + rules_bytes);
   EXPECT_EQ(log.rewrites, 0);
@@ -154,8 +190,60 @@ TEST_F(EncryptionTest, ANodeSumsItsFilesAndRewritesOnlyOnRequest) {
   node.stop([] {});
 }
 
+TEST_F(EncryptionTest, OnlyFilesThatNothingAccountsForAreUnknown) {
+  save_rules(&keys_);
+  add_file("rocksdb", "000001.sst", "table");
+  add_file("service_kv", "audit-actions.log.1", "events");
+  add_file("service_kv", "corrupt-1", "");
+  write("keyring.copy.tmp", "ring");
+  ASSERT_TRUE(host_.files()->make_directory("lost+found").ok());
+  ASSERT_TRUE(host_.files()->make_directory(".cache/empty").ok());
+  EXPECT_EQ(report().reasons, "");
+  add_file("feed", "state", "its own");
+  EXPECT_NE(report().reasons.find("feed has files"), std::string::npos);
+  add_file("lmdb.old/sub", "data.mdb", "12345");
+  add_file("lost+found", "#12", "1");
+  add_file("service_kv", "access.bak", "12");
+  add_file(kExportDirectory, "report", "counted elsewhere");
+  UnknownFiles unknown = survey_directory(host_.files(), plugins_).unknown;
+  std::ranges::sort(unknown.paths);
+  EXPECT_EQ(unknown.bytes, 8U);
+  EXPECT_EQ(unknown.paths,
+            (std::vector<std::string>{"lmdb.old", "lost+found", "service_kv/access.bak"}));
+}
+
+TEST_F(EncryptionTest, ATreeThatIsTooLargeToExamineIsUnknown) {
+  for (int i = 0; i < 300; ++i) {
+    ASSERT_TRUE(host_.files()->make_directory(("many/" + std::to_string(i)).c_str()).ok());
+  }
+  const DirectorySurvey survey = survey_directory(host_.files(), plugins_);
+  EXPECT_LT(survey.listed_directories.size(), 300U);
+  EXPECT_NE(survey.unknown.bytes, 0U);
+}
+
+TEST_F(EncryptionTest, TheRulesKeepTheirKeyAndWhatCannotReportKeepsAll) {
+  const uint64_t first = keys_.active_key();
+  save_rules(&keys_);
+  keys_.rotate();
+  EXPECT_EQ(report().ids, (std::set{first, first + 1}));
+  write(kAccessFilePath, "corrupt");
+  EXPECT_TRUE(report().ids.contains(0));
+  const auto keeps_all = [this](const char* cause) {
+    return report().reasons.find(cause) != std::string::npos;
+  };
+  EXPECT_EQ(report().reasons, "");
+  store_.reports = false;
+  EXPECT_TRUE(keeps_all("the log does not report"));
+  write_export("");
+  EXPECT_TRUE(keeps_all(kExportName));
+  write("being-copied", "");
+  EXPECT_TRUE(keeps_all("being-copied is unknown"));
+  plugins_ = loaded_plugins(R"({"plugins":[{"name":"old", "kind":"api", "sdk":"1.2"}]})");
+  EXPECT_TRUE(keeps_all("the plugin old"));
+}
+
 TEST_F(EncryptionTest, StopWaitsForTheWorker) {
-  NodeEncryption node(&host_, fail_to_save_rules);
+  NodeEncryption node(&host_, {.rewrite_rules = fail_to_save_rules});
   node.set_topology(nullptr);
   bool stopped = false;
   node.stop([&] { stopped = true; });
@@ -174,6 +262,7 @@ TEST_F(EncryptionTest, AClusterIsEncryptedOnlyIfNothingIsLeftOnAnyNode) {
   EXPECT_EQ(with({}), "partial 409");
   EXPECT_EQ(with({.error = "down"}), "unknown 409");
   EXPECT_EQ(with({.is_enabled = true, .old_key_bytes = 1}), "partial 200");
+  EXPECT_EQ(with({.is_enabled = true, .unknown_bytes = 1}), "partial 200");
   state.keys.quarantine_bytes = 1;
   EXPECT_EQ(with(state), "partial 200");
 }

@@ -5,6 +5,7 @@
 
 #include "grey/glue/status.h"
 #include "layout/access_file.h"
+#include "layout/topology.h"
 #include "runtime/loops.h"
 
 namespace grey::kv {
@@ -12,6 +13,7 @@ namespace {
 
 constexpr uint64_t kEncryptionUsagePeriodNs = 30'000'000'000;
 constexpr uint32_t kMaxUsageCallers = 64;
+constexpr uint32_t kKeyDestructionLevel = 6;  // the feature level
 constexpr char kNodeIsBusy[] = "the node is too busy; try again";
 constexpr char kNodeIsNotServing[] = "the node is starting or shutting down";
 
@@ -54,13 +56,16 @@ void set_encryption_gauges(Meter* meter, const NodeEncryptionState& state) {
   const auto set_bytes = [&set](const char* labels, uint64_t bytes) {
     set("grey_encryption_bytes",
         "With encryption at rest, the size of this node's data files by state: plaintext, "
-        "old_key, active_key or quarantine. Measured every 30 s.",
+        "old_key, active_key, quarantine or unknown. Measured every 30 s.",
         labels, bytes);
   };
   set_bytes(R"(state="plaintext")", state.plaintext_bytes);
   set_bytes(R"(state="old_key")", state.old_key_bytes);
   set_bytes(R"(state="active_key")", state.active_key_bytes);
   set_bytes(R"(state="quarantine")", state.keys.quarantine_bytes);
+  set_bytes(R"(state="unknown")", state.unknown_bytes);
+  set("grey_encryption_data_keys", "Data keys in this node's key ring, including the active one.",
+      "", state.keys.data_keys);
   set("grey_encryption_rewriting", "1 while this node rewrites files under its active data key.",
       "", state.rewriting ? 1 : 0);
   set("grey_encryption_key_timestamp_seconds",
@@ -70,13 +75,15 @@ void set_encryption_gauges(Meter* meter, const NodeEncryptionState& state) {
 
 }  // namespace
 
-NodeEncryption::NodeEncryption(Host* host, RewriteRules rewrite_rules)
+NodeEncryption::NodeEncryption(Host* host, Hooks hooks)
     : JobComponent(host->loop(0)),
       host_(host),
       keys_(query_interface<DataKeys>(host)),
       rotation_(query_interface<KeyRotation>(host)),
-      rewrite_rules_(std::move(rewrite_rules)) {
+      lifecycle_(query_interface<KeyLifecycle>(host)),
+      hooks_(std::move(hooks)) {
   if (!keys_) return;
+  plugins_ = loaded_plugins(host->plugins_json());
   if (Object* engine = host->interface_of(StorageEncryption::kInterfaceId)) {
     stores_.push_back({"the storage engine", static_cast<StorageEncryption*>(engine)});
   }
@@ -85,7 +92,8 @@ NodeEncryption::NodeEncryption(Host* host, RewriteRules rewrite_rules)
   }
 }
 
-void NodeEncryption::set_topology(const std::shared_ptr<const Topology>& /*topology*/) {
+void NodeEncryption::set_topology(const std::shared_ptr<const Topology>& topology) {
+  destroys_keys_ = topology && topology->control->cluster.level >= kKeyDestructionLevel;
   if (!std::exchange(is_member_, true) && keys_) scope_.spawn(refresh_metrics());
 }
 
@@ -117,12 +125,21 @@ Async<NodeEncryptionState> NodeEncryption::run_round() {
     state.error = kNodeIsNotServing;
     co_return state;
   }
+  const uint64_t oldest_pending_key = keys_->active_key();
+  const bool destroys_keys = lifecycle_ && destroys_keys_;
+  if (destroys_keys) co_await hooks_.await_rules();
   const uint64_t requested = rewrites_requested_;
   const bool starts_rewrite = requested != rewrites_started_;
   auto rules = sized<EncryptionUsage>();
   const bool refresh = callers_ != 0;  // metrics must not call a key service
   const auto work = [&] {
     state = measure(starts_rewrite, &rules);
+    if (destroys_keys) {
+      destroy_unused_keys(oldest_pending_key, &state);
+    } else if (state.keys.data_keys > 1) {
+      state.old_keys_reason =
+          "their destruction needs feature level 6; run greyctl cluster finalize";
+    }
     if (rotation_) add_restart_check(rotation_.get(), refresh, &state);
   };
   const bool has_run = co_await on_worker(scope_.loop(), host_->workers(), work);
@@ -134,12 +151,13 @@ Async<NodeEncryptionState> NodeEncryption::run_round() {
   if (!needs_rewrite(rules)) {
     are_rules_saved_ = true;
   } else if (starts_rewrite) {
-    are_rules_saved_ = co_await rewrite_rules_();
+    are_rules_saved_ = co_await hooks_.rewrite_rules();
   }
   if (!are_rules_saved_) {
     state.add_obstacle(std::string(kAccessFilePath) + " cannot be rewritten; see the node's log");
   }
   set_encryption_gauges(host_->meter(), state);
+  if (lifecycle_) scope_.spawn(hooks_.audit_keys(), [](bool) {});
   co_return state;
 }
 
@@ -154,7 +172,7 @@ NodeEncryptionState NodeEncryption::measure(bool starts_rewrite, EncryptionUsage
   state.keys = sized<KeyState>();
   state.keys.active_key = keys_->active_key();
   if (rotation_) rotation_->key_state(&state.keys);
-  for (const Store& store : stores_) {
+  for (const EncryptedStore& store : stores_) {
     auto usage = sized<EncryptionUsage>();
     if (!check(store.files->encryption_usage(&usage), "cannot examine ", store.name)) continue;
     if (starts_rewrite && needs_rewrite(usage) &&
@@ -166,7 +184,29 @@ NodeEncryptionState NodeEncryption::measure(bool starts_rewrite, EncryptionUsage
   check(add_access_file_usage(host_->files(), keys_.get(), rules), "cannot examine ",
         kAccessFilePath);
   state.add(*rules);
+  if (!lifecycle_) return state;  // a simulated disk has other files
+  UnknownFiles unknown = survey_directory(host_->files(), plugins_).unknown;
+  state.unknown_bytes = unknown.bytes;
+  state.unknown_files = std::move(unknown.paths);
   return state;
+}
+
+void NodeEncryption::destroy_unused_keys(uint64_t oldest_pending_key,
+                                         NodeEncryptionState* state) const {
+  if (!state->error.empty() || state->keys.data_keys < 2) return;
+  NodeKeyUses uses({.files = host_->files(),
+                    .keys = keys_.get(),
+                    .stores = stores_,
+                    .plugins = &plugins_,
+                    .oldest_pending_key = oldest_pending_key,
+                    .quarantine_bytes = state->keys.quarantine_bytes});
+  auto reason = sized<ErrorText>();
+  // Clients that follow a rewrite then also wait for the destruction.
+  if (!lifecycle_->destroy_unused_keys(&uses, &reason).ok()) state->rewriting = true;
+  state->old_keys_reason = reason.text;
+  auto after = sized<KeyState>();
+  rotation_->key_state(&after);
+  state->keys.data_keys = after.data_keys;
 }
 
 Async<NodeRotation> NodeEncryption::rotate(bool is_dry_run) {
@@ -188,6 +228,7 @@ Async<NodeRotation> NodeEncryption::rotate(bool is_dry_run) {
   const bool has_run = co_await ended;
   is_rotating_ = false;
   if (!has_run) result.error = kNodeIsBusy;
+  if (lifecycle_ && !is_dry_run) scope_.spawn(hooks_.audit_keys(), [](bool) {});
   co_return result;
 }
 

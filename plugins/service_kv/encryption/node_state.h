@@ -3,6 +3,7 @@
 #define GREY_SERVICE_KV_ENCRYPTION_NODE_STATE_H_
 
 #include <string>
+#include <vector>
 
 #include "grey/encryption.h"
 
@@ -29,6 +30,9 @@ struct NodeEncryptionState {
   uint64_t plaintext_bytes = 0;
   uint64_t old_key_bytes = 0;
   uint64_t active_key_bytes = 0;
+  uint64_t unknown_bytes = 0;
+  std::vector<std::string> unknown_files = {};  // the first few
+  std::string old_keys_reason = {};
   bool rewriting = false;
   std::string obstacle = {};
   std::string key_problem = {};
