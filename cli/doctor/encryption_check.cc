@@ -51,6 +51,10 @@ void add_unencrypted_files(const boost::json::array& nodes, CheckResult* result)
       .cause = "Quarantined files may be plaintext or under an old key",
       .remedy = "Empty quarantine/ in the data directory when you no longer need it.",
       .command = kEncryptionStatusCommand};
+  Finding unknown_files{.id = "encryption.unknown_files",
+                        .cause = "The data directory has unknown files that may be plaintext",
+                        .remedy = "Delete them or move them away. They also keep old data keys.",
+                        .command = kEncryptionStatusCommand};
   Finding old_keys{.id = "encryption.old_keys",
                    .severity = Severity::advice,
                    .cause = "Some data is still under an old data key",
@@ -63,9 +67,10 @@ void add_unencrypted_files(const boost::json::array& nodes, CheckResult* result)
     if (field(node, "state") == "off") off.nodes.push_back(id);
     if (number_at(node, "plaintext_bytes") > 0) plaintext.nodes.push_back(id);
     if (number_at(node, "quarantine_bytes") > 0) quarantine.nodes.push_back(id);
+    if (number_at(node, "unknown_bytes") > 0) unknown_files.nodes.push_back(id);
     if (number_at(node, "old_key_bytes") > 0) old_keys.nodes.push_back(id);
   }
-  for (const Finding& each : {off, plaintext, quarantine, old_keys})
+  for (const Finding& each : {off, plaintext, quarantine, unknown_files, old_keys})
     add_if_on_any_node(each, result);
 }
 

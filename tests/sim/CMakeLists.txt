@@ -224,6 +224,8 @@ grey_add_combined_mutant_test(keyspace_split_drops_history "keyspace" --splits a
 grey_add_combined_mutant_test(keyspace_index_keeps_keys "key index")
 grey_add_combined_mutant_test(keyspace_outgrows_limit "exceeds its limit after a write")
 grey_add_combined_mutant_test(keyspace_erases_visible_revision "has wrong events")
+grey_add_combined_mutant_test(watch_skips_erased_deletion "has wrong events" --seeds 7001..7500)
+grey_add_combined_mutant_test(watch_skips_old_version "has wrong events" --seeds 7001..7500)
 grey_add_combined_mutant_test(keyspace_never_repeats_write "valid keyspace request was rejected")
 grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target kv --clients combined
   --require-mark "sim: combined:" --require-mark "sim: loops:" --require-mark "keyspace: a"
@@ -258,6 +260,9 @@ grey_test_needs(sim_smoke_restored api_resp)
 grey_add_sim_test(sim_smoke_erased_control_replica greysim --seed 5212 --nodes 5 --target kv --clients combined
   --require-mark "control: a node without state")
 grey_test_needs(sim_smoke_erased_control_replica api_resp)
+grey_add_sim_test(sim_smoke_quiet_keys greysim --seeds 7001..7006 --nodes both --target kv --clients combined
+  --require-mark "keyspace: a watch skips")
+grey_test_needs(sim_smoke_quiet_keys api_resp)
 grey_add_sim_test(sim_smoke_add_ons greysim --seeds 6001..6004 --nodes both --target kv --clients combined
   --require-mark "sim: add-ons:")
 grey_test_needs(sim_smoke_add_ons api_resp)

@@ -267,6 +267,11 @@ SERVICE_MUTANTS = {
     "keyspace_erases_visible_revision": (
         "shard/versioned/keyspace_history.cc", "state.status.compacted = oldest;",
         "OLD if (BUG) state.status.compacted = state.trimmed;"),
+    # A watch from a compacted revision skips a change.
+    "watch_skips_erased_deletion": (
+        "shard/versioned/unchanged_ranges.cc", "deletions->add(writer->erased_deletions());", "if (!BUG) OLD"),
+    "watch_skips_old_version": (
+        "shard/versioned/unchanged_ranges.cc", "co_await search.scan_versions(true);", "if (!BUG) OLD"),
     "keyspace_never_repeats_write": ("shard/versioned/applied_keyspaces.cc", "run.wanted_bytes() != 0", "!BUG && OLD"),
     "delete_step_takes_new_keys": (
         "shard/versioned/erase_step.cc", "item.mod_revision > range.number", "OLD && !BUG"),

@@ -168,6 +168,10 @@ bool has_large_keyspace_values(uint64_t seed) {
 }
 
 // A single revision can exceed the smaller limit of each pair.
+bool has_quiet_keyspace_keys(uint64_t seed) {
+  return seed > 7000;
+}
+
 uint64_t largest_keyspace_history(const SimOptions& options) {
   if (!options.varies_plugins || !has(options.seed, 29, 50)) return 0;
   const bool is_smaller = has(options.seed, 27, 40);

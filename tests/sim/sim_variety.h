@@ -59,6 +59,8 @@ RebuildStory rebuild_story(const SimOptions& options);
 std::string zone_of(const SimOptions& options, uint32_t machine);
 // Whether a few of a keyspace's values exceed the first allowance of a write that reads them.
 bool has_large_keyspace_values(uint64_t seed);
+// Whether a keyspace has keys that change so rarely that their watches outlast compactions.
+bool has_quiet_keyspace_keys(uint64_t seed);
 // An operator restores the keyspaces to earlier revisions.
 bool restores_keyspaces(uint64_t seed);
 // Keyspace clients also take locks and read lists in parts.

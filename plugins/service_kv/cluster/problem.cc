@@ -181,7 +181,7 @@ constexpr ProblemKind kProblemKinds[] = {
      "The node keeps serving without the extension. Correct the cause, then restart the node.",
      kOnNode, kJournalCommand, kStopsNode},
     {ProblemCode::plugin_problem, "plugins.problem", kWarning,
-     "The plugin keeps trying. Correct the cause that the message names.", kOnNode,
+     "Correct the cause that the message names. The node needs no restart.", kOnNode,
      kJournalCommand},
 };
 

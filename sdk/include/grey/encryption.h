@@ -19,7 +19,8 @@ class DataKeys : public Object {
   static constexpr char kInterfaceId[] = "grey.host.data_keys/1";
 
   // The id of the key for new data, which the plugin stores with that data. Ids are random and
-  // never 0. A key is durable before it becomes active, and is never deleted. The call is cheap.
+  // never 0. A key is durable before it becomes active, and from SDK 1.3 is destroyed once
+  // nothing uses it; see key_lifecycle.h. The call is cheap.
   virtual uint64_t active_key() noexcept = 0;
 
   // Writes kEncryptionKeyBytes bytes to `out`: HKDF-SHA256 of the data key, with `salt`, and with

@@ -14,11 +14,16 @@ namespace grey::sim {
 namespace {
 
 constexpr uint64_t kKeyspaceKeys = 12;
+constexpr uint64_t kQuietKeyspaceKeys = 3;
 constexpr int64_t kKeyspaceCandidates = 3;
 constexpr int64_t kLeaseIdsPerClient = 1'000'000;
 
 std::string keyspace_key(uint64_t number) {
   return {'k', static_cast<char>('a' + number)};
+}
+
+std::string quiet_keyspace_key(uint64_t number) {
+  return {'q', static_cast<char>('a' + number)};
 }
 
 }  // namespace
@@ -30,6 +35,11 @@ KeyspaceWorkload::KeyspaceWorkload(SimCluster* cluster, ChangeObserver* observer
       truth_(cluster, observer, name) {
   watchers_.emplace_back(cluster, &truth_, ModelOperation{.key = "k", .end = "l"});
   watchers_.emplace_back(cluster, &truth_, choose_range(KvVersionedVerb::range));
+  if (has_quiet_keyspace_keys(cluster->options().seed)) {
+    watchers_.emplace_back(cluster, &truth_, ModelOperation{.key = quiet_keyspace_key(0)});
+    watchers_.emplace_back(cluster, &truth_,
+                           ModelOperation{.key = quiet_keyspace_key(1), .end = "r"});
+  }
   if (restores_keyspaces(cluster->options().seed)) restorer_.emplace(cluster, &truth_);
   if (!has_multistep_requests(cluster->options())) return;
   lister_.emplace(cluster, observer, &truth_);
@@ -85,6 +95,11 @@ std::string KeyspaceWorkload::choose_value() {
 }
 
 ModelOperation KeyspaceWorkload::choose_operation(bool may_write) {
+  if (may_write && has_quiet_keyspace_keys(cluster_->options().seed) && random_.chance(10)) {
+    const std::string key = quiet_keyspace_key(random_.below(kQuietKeyspaceKeys));
+    if (random_.chance(50)) return {.verb = KvVersionedVerb::erase, .key = key};
+    return {.verb = KvVersionedVerb::put, .key = key, .value = choose_value()};
+  }
   if (may_write && random_.chance(75)) {
     return {.verb = KvVersionedVerb::put,
             .key = keyspace_key(random_.below(kKeyspaceKeys)),

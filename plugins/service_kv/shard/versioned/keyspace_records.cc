@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "grey/glue/mark.h"
 #include "layout/revision_floor.h"
 #include "shard/txn_table.h"
 
@@ -32,6 +33,7 @@ void continue_after_loss(uint64_t shard_revision, KeyspaceState* state) {
   KvKeyspaceStatus& status = state->status;
   uint64_t resumed = state->resumed_revision(shard_revision);
   if (state->has_short_floor) {
+    GREY_MARK("keyspace: the revision jumps to the short floor");
     resumed = revision_after_loss(static_cast<uint64_t>(status.revision), resumed);
   }
   status.revision = std::max(status.revision + 1, static_cast<int64_t>(resumed));

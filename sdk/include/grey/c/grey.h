@@ -126,6 +126,10 @@ struct grey_loop_load;
 struct grey_stream_priority;
 struct grey_setting_visitor;
 struct grey_host_inspection;
+struct grey_data_key_visitor;
+struct grey_data_key_user;
+struct grey_key_change_visitor;
+struct grey_key_lifecycle;
 struct grey_kv_request;
 struct grey_kv_response;
 struct grey_kv_done;
@@ -1729,6 +1733,51 @@ struct grey_host_inspection_functions {
 };
 struct grey_host_inspection {
   const struct grey_host_inspection_functions *functions;
+};
+
+struct grey_data_key_visitor_functions {
+  void (*uses_key)(struct grey_data_key_visitor *self, const char *path, uint64_t key_id);
+  void (*uses_keys_since)(struct grey_data_key_visitor *self, const char *path, uint64_t key_id);
+  void (*keep_all_keys)(struct grey_data_key_visitor *self, const char *reason);
+  void (*includes_purposes)(struct grey_data_key_visitor *self, const char *prefix);
+};
+struct grey_data_key_visitor {
+  const struct grey_data_key_visitor_functions *functions;
+};
+
+#define GREY_DATA_KEY_USER_ID "grey.data_key_user/1"
+struct grey_data_key_user_functions {
+  struct grey_object *(*query)(struct grey_data_key_user *self, const char *interface_id);
+  void (*retain)(struct grey_data_key_user *self);
+  void (*release)(struct grey_data_key_user *self);
+  struct grey_status (*visit_key_uses)(struct grey_data_key_user *self, struct grey_data_key_visitor
+      *visitor);
+};
+struct grey_data_key_user {
+  const struct grey_data_key_user_functions *functions;
+};
+
+struct grey_key_change_visitor_functions {
+  void (*key_change)(struct grey_key_change_visitor *self, uint64_t generation, const char
+      *operation, const char *description);
+};
+struct grey_key_change_visitor {
+  const struct grey_key_change_visitor_functions *functions;
+};
+
+#define GREY_KEY_LIFECYCLE_ID "grey.host.key_lifecycle/1"
+struct grey_key_lifecycle_functions {
+  struct grey_object *(*query)(struct grey_key_lifecycle *self, const char *interface_id);
+  void (*retain)(struct grey_key_lifecycle *self);
+  void (*release)(struct grey_key_lifecycle *self);
+  struct grey_status (*destroy_unused_keys)(struct grey_key_lifecycle *self, struct
+      grey_data_key_user *user, struct grey_error_text *reason);
+  void (*visit_key_changes)(struct grey_key_lifecycle *self, struct grey_key_change_visitor
+      *visitor);
+  void (*acknowledge_key_changes)(struct grey_key_lifecycle *self, uint64_t generation);
+};
+struct grey_key_lifecycle {
+  const struct grey_key_lifecycle_functions *functions;
 };
 
 enum {
