@@ -5,6 +5,7 @@ import harness
 from batches_test import Bulk  # noqa: F401
 from examples_test import Examples, Packaging  # noqa: F401
 from go_test import GoOnly  # noqa: F401
+from isolation_test import Deadlines, LostShards, Outages, SlowLinks  # noqa: F401
 from javascript_test import JavaScriptOnly  # noqa: F401
 from python_test import PythonOnly  # noqa: F401
 from scenarios_test import Compaction, Coordination, Keys, Retries, Security, Watches  # noqa: F401

@@ -8,6 +8,7 @@ import * as grey from "grey-client";
 const objects = [undefined];
 const camelCase = (name) => name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
 
+const notices = {};
 const hosts = new Map();
 const systemLookup = dns.lookup;
 dns.lookup = (host, options, done) => {
@@ -63,6 +64,12 @@ const adapters = {
     client.mirror(prefix, {
       onChange: (event) => client.txn([], [grey.Op.append(log, event.type + event.text)]),
     }),
+  with_notices(client, log, member, ...args) {
+    const onOutage = (error) => (notices[log] ??= []).push(error !== undefined);
+    return client[member](...args.slice(0, -1), { ...args.at(-1), onOutage });
+  },
+  notices: (_, log) => notices[log] ?? [],
+  outage_code: (resource) => resource.outage?.code,
   hold_until_lost: (client, name, options) => client.withLock(name, waitLost, options),
   async scan(client, ...args) {
     const items = [];

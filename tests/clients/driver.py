@@ -19,6 +19,7 @@ HANDLES = itertools.count(1)
 OBJECTS: dict[int, Any] = {0: None}
 HOSTS: dict[str, list[str]] = {}
 SYSTEM_LOOKUP = socket.getaddrinfo
+NOTICES: dict[str, list[bool]] = {}
 
 
 def look_up(host: Any, *arguments: Any, **options: Any) -> list[Any]:
@@ -72,6 +73,10 @@ ADAPTERS: dict[str, Any] = {
     "failed_batch": lambda client, ops: client.batch(ops),
     "log_changes": lambda client, prefix, log: client.mirror(prefix, on_change=lambda event: client.txn(
         then=[grey_client.Op.append(log, event.type + event.text)])),
+    "with_notices": lambda client, log, member, *arguments, **options: getattr(client, member)(
+        *arguments, **options, on_outage=lambda error: NOTICES.setdefault(log, []).append(error is not None)),
+    "notices": lambda _, log: NOTICES.get(log, []),
+    "outage_code": lambda resource: getattr(resource.outage, "code", None),
     "hold_until_lost": hold_async if IS_ASYNC else hold,
 }
 

@@ -2,13 +2,14 @@
 from __future__ import annotations
 
 import json
+import math
 import re
 import socket
 import threading
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
-from time import monotonic
+from time import monotonic, sleep
 
 Responder = Callable[[socket.socket], None]
 FORWARD, DROP_RESPONSE = "forward", "drop the response"
@@ -50,11 +51,14 @@ def disconnect(*sockets: socket.socket) -> None:
 
 
 class FaultProxy:
-    """`rule` chooses the action for each request. While `is_silent`, nothing is forwarded."""
+    """`rule` chooses the action for each request. While `is_silent`, nothing is forwarded.
+
+    `rate` limits each connection's bytes per second."""
 
     def __init__(self, node_port: int, host: str = "127.0.0.1", port: int = 0) -> None:
         self.rule: Callable[[Seen], Action] = lambda _: FORWARD
         self.is_silent = False
+        self.rate = math.inf
         self.seen: list[Seen] = []
         self.dropped = 0
         self._node_port = node_port
@@ -108,10 +112,18 @@ class FaultProxy:
             responses.join()
         self._clients.discard(client)
 
+    def _receive(self, source: socket.socket) -> bytes:
+        data = source.recv(1 << 16)
+        if self.rate < math.inf:
+            sleep(len(data) / self.rate)
+        return data
+
     def _relay_requests(self, client: socket.socket, node: socket.socket, drops: threading.Event) -> None:
         action: Action = FORWARD
-        while data := client.recv(1 << 16):
-            if re.match(rb"[A-Z]+ /v1/", data):
+        while data := self._receive(client):
+            if data.startswith(b"GET /healthz"):
+                action = FORWARD
+            elif re.match(rb"[A-Z]+ /v1/", data):
                 while b"\r\n\r\n" not in data and (more := client.recv(1 << 16)):
                     data += more  # a long head arrives in pieces
                 self.seen.append(seen := Seen(data.partition(b"\r\n\r\n")[0].decode(), monotonic(), client))
@@ -125,7 +137,7 @@ class FaultProxy:
 
     def _relay_responses(self, node: socket.socket, client: socket.socket, drops: threading.Event) -> None:
         with suppress(OSError):
-            while (data := node.recv(1 << 16)) and not drops.is_set():
+            while (data := self._receive(node)) and not drops.is_set():
                 if not self.is_silent:
                     client.sendall(data)
         self.dropped += drops.is_set()

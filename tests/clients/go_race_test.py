@@ -4,8 +4,9 @@ import os
 
 os.environ.update(GOFLAGS="-race", GORACE="halt_on_error=1", GREY_TEST_CLIENTS="go")
 
-from clients_test import (Bulk, Compaction, Coordination, GoOnly, Keys, Mirrors, Networks, Renewal,  # noqa: E402, F401
-                          Retries, Security, TokenFiles, Watches, harness)
+from clients_test import (Bulk, Compaction, Coordination, Deadlines, GoOnly, Keys, LostShards,  # noqa: E402, F401
+                          Mirrors, Networks, Outages, Renewal, Retries, Security, SlowLinks, TokenFiles, Watches,
+                          harness)
 from faults_test import Faults  # noqa: E402, F401
 
 if __name__ == "__main__":

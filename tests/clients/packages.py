@@ -7,6 +7,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 # Debian's interpreter, because it has pip, setuptools and wheel without a package index.
 PIP = ["/usr/bin/python3", "-m", "pip", "--disable-pip-version-check", "--no-cache-dir"]
+GO_MODULE = "grey.internal/grey"
 OFFLINE = ["--no-index", "--no-build-isolation"]
 
 
@@ -19,9 +20,10 @@ def run(directory: Path, *command: object, **variables: str) -> str:
     return done.stdout
 
 
-def go(directory: Path, *arguments: object) -> str:
+def go(directory: Path, *arguments: object, **variables: str) -> str:
     home = os.getenv("HOME") or str(ROOT / "build/go-home")  # Go needs one for its caches
-    return run(directory, "go", *arguments, GOPROXY="off", GOWORK="off", GO111MODULE="on", HOME=home)
+    defaults = {"GOPROXY": "off", "GOWORK": "off", "GO111MODULE": "on", "HOME": home}
+    return run(directory, "go", *arguments, **defaults | variables)
 
 
 class Packages:
@@ -53,11 +55,14 @@ class Packages:
         tarball = run(self.application, "npm", "pack", "--silent", self.checkout / "sdk/clients/js").strip()
         run(self.application, "npm", "install", "--offline", "--no-audit", "--no-fund", tarball)
 
+    def add_go_client(self, directory: Path, name: str) -> None:
+        """Makes the directory a module, and adds the client under this name as the manual does."""
+        go(directory, "mod", "init", "driver")
+        go(directory, "mod", "edit", f"-require={name}@v0.0.0", f"-replace={name}={self.go_module}")
+
     def build_go_driver(self) -> None:
-        """Adds the client to a new module as the manual does."""
         shutil.copytree(ROOT / "tests/clients/go_driver", self.go_application, ignore=shutil.ignore_patterns("go.mod"))
-        go(self.go_application, "mod", "init", "driver")
-        go(self.go_application, "mod", "edit", "-require=grey@v0.0.0", f"-replace=grey={self.go_module}")
+        self.add_go_client(self.go_application, GO_MODULE)
         go(self.go_application, "build", "-buildvcs=false", ".")
 
     def compile_typescript(self, *files: Path) -> None:

@@ -491,6 +491,8 @@ class Security(ClientTest):
     def test_certificates(self, run):
         client = run.connect(run.direct, **self.ca, **self.pair("shop"))
         self.assertEqual(client.incr(run.name, repeat=2), [1, 2])
+        client.put(run.name, large := os.urandom(1 << 20).hex())
+        self.assertTrue(client.get(run.name).value == large.encode())
         with self.raises("AccessDenied", "forbidden"):
             client.get("private")
         with self.raises("AccessDenied", "unauthenticated"):

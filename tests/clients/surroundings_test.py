@@ -6,10 +6,11 @@ import signal
 import subprocess
 import threading
 import time
+from collections import Counter
 
-from fault_proxy import FORWARD, FaultProxy, refuse
+from fault_proxy import FORWARD, FaultProxy, refuse, respond
 from fixture import ClientTest, Run, drivers, installed, scenario
-from remote import PATIENCE_S, Driver, Op
+from remote import PATIENCE_S, Driver, Op, Raised
 from scenarios_test import STARTING, eventually, open_connections
 
 from certificates import ClientTls
@@ -85,14 +86,28 @@ class Networks(ClientTest):
 
     @scenario
     def test_a_calls_timeout_includes_its_wait_for_other_calls(self, run):
+        """Of the calls that keep getting 429, only 64 retry at a time."""
+        def attempts():
+            return Counter(seen.head.partition("?")[0] for seen in run.proxy.seen)
+
         client = run.connect(timeout=10 * PATIENCE_S)
         run.proxy.script("GET /v1/kv/", then=refuse(429, "busy", "Retry-After: 1"))
         others = [client.start("get", f"{run.name}/{number}") for number in range(64)]
-        eventually(lambda: len({seen.head.partition("?")[0] for seen in run.proxy.seen}) == 64)
+        eventually(lambda: sum(count > 2 for count in attempts().values()) == 64)
+        run.proxy.script(f"GET /v1/kv/{run.name}", then=refuse(429, "busy", "Retry-After: 1"))
+        self.assertIsNone(client.get("other"))
         with self.raises("Unavailable"):
-            client.get(run.name, timeout=0.1)
+            client.get(run.name, timeout=3.5)
+        if run.driver.name != "sync":  # it has no limit
+            self.assertLessEqual(attempts()[f"GET /v1/kv/{run.name}"], 2)
         run.proxy.script("")
         self.assertEqual([other.result(PATIENCE_S) for other in others], [None] * 64)
+
+    @scenario
+    def test_a_redirect_names_its_target(self, run):
+        run.proxy.script("", respond(308, "", "Location: https://elsewhere.test/"))
+        with self.assertRaisesRegex(Raised, "redirect to https://elsewhere.test/"):
+            run.connect().get(run.name)
 
 
 class Mirrors(ClientTest):

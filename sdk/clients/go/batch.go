@@ -18,7 +18,7 @@ type BatchResult struct {
 // results and ErrBatchFailed. A batch has no session, so only operations that certainly had no
 // effect are retried, and a lost response to writes is ErrUnknownOutcome.
 func (c *Client) Batch(ctx context.Context, ops ...Op) ([]BatchResult, error) {
-	b := batch{ops: ops, results: make([]BatchResult, len(ops))}
+	b := batch{ops: ops, results: make([]BatchResult, len(ops)), itinerary: &itinerary{client: c}}
 	for i, op := range ops {
 		isSimple := op.kind == "get" || op.kind == "put" || op.kind == "delete"
 		if !isSimple || op.fields["keep_ttl"] != nil {
@@ -41,6 +41,7 @@ func (c *Client) Batch(ctx context.Context, ops ...Op) ([]BatchResult, error) {
 			break
 		}
 	}
+	b.itinerary.gaveUp()
 	for i, result := range b.results {
 		if result.Err != nil && !errors.Is(result.Err, ErrNotFound) {
 			first := details(result.Err)
@@ -53,9 +54,10 @@ func (c *Client) Batch(ctx context.Context, ops ...Op) ([]BatchResult, error) {
 }
 
 type batch struct {
-	ops     []Op
-	results []BatchResult
-	pending []int // the operations to send next
+	ops       []Op
+	results   []BatchResult
+	pending   []int // the operations to send next
+	itinerary *itinerary
 }
 
 func (b *batch) request() (request, error) {
@@ -79,7 +81,7 @@ func (b *batch) send(ctx context.Context, c *Client, deadline time.Time) error {
 	if err != nil {
 		return err
 	}
-	r.deadline = deadline
+	r.deadline, r.itinerary, r.defersVerdict = deadline, b.itinerary, true
 	var document struct{ Results []wireItem }
 	response, err := c.callJSON(ctx, r, &document)
 	if err != nil {
@@ -88,7 +90,7 @@ func (b *batch) send(ctx context.Context, c *Client, deadline time.Time) error {
 	if len(document.Results) != len(b.pending) {
 		return response.malformed("has the wrong number of results")
 	}
-	lastRun, isTroubled := map[string]int{}, false
+	lastRun, troubled := map[string]int{}, 0
 	for place, i := range b.pending {
 		result, err := document.Results[place].result()
 		b.results[i] = BatchResult{result, err}
@@ -96,10 +98,14 @@ func (b *batch) send(ctx context.Context, c *Client, deadline time.Time) error {
 		if hasRun {
 			lastRun[b.ops[i].key] = i
 		}
-		isTroubled = isTroubled || !hasRun || errors.Is(err, ErrUnknownOutcome)
+		if !hasRun || errors.Is(err, ErrUnknownOutcome) {
+			troubled++
+		}
 	}
-	if isTroubled {
-		c.failOver(response.route)
+	if troubled == 0 {
+		b.itinerary.served(response.route)
+	} else if b.itinerary.doubt(response.route, true); troubled < len(b.pending) {
+		response.route.pool.health.served()
 	}
 	// Operations on one key run in order, so none is retried after a later one has run.
 	var again []int

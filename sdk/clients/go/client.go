@@ -3,19 +3,18 @@
 //
 // A call retries until its context's deadline or, without one, for Config.Timeout. As with
 // net.Dialer, the context bounds only the call: a Watch, Mirror, Lease or Lock that it returns
-// lasts until that or the client is closed.
+// lasts until that or the client is closed. The exceptions are WatchContext and WatchPrefixContext.
 //
 // Keys are strings of any bytes. All types except Scanner are safe for concurrent use.
 package grey
 
 import (
 	"context"
+	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
 )
-
-const maxConcurrentCalls = 64
 
 // Client is a client of one cluster. Share one per process.
 type Client struct {
@@ -24,7 +23,9 @@ type Client struct {
 	pools     []*pool
 	preferred atomic.Pointer[pool]
 	sessions  sessions
-	slots     chan struct{}
+	slots     slots
+	transport http.RoundTripper
+	logger    Logger
 	life      context.Context // ends with Close
 	endLife   context.CancelFunc
 
@@ -34,21 +35,29 @@ type Client struct {
 
 // New checks the configuration and reads its files. It does not connect.
 func New(config Config) (*Client, error) {
-	wantsTLS := config.hasTLSFiles() // the environment's files may be meant for another cluster
+	// The environment's files may be meant for another cluster.
+	wantsTLS := config.TLS != nil || config.hasTLSFiles()
 	config, err := config.withDefaults()
 	if err != nil {
 		return nil, err
 	}
 	c := &Client{
-		timeout: config.Timeout,
-		slots:   make(chan struct{}, maxConcurrentCalls),
-		leases:  map[*Lease]struct{}{},
+		timeout:   config.Timeout,
+		slots:     newSlots(),
+		transport: pooledTransport{},
+		logger:    config.Logger,
+		leases:    map[*Lease]struct{}{},
 	}
 	if c.pools, err = config.newPools(wantsTLS); err != nil {
 		return nil, err
 	}
 	if c.token, err = newTokenSource(config.Token, config.TokenFile); err != nil {
 		return nil, err
+	}
+	if config.WrapTransport != nil {
+		if c.transport = config.WrapTransport(c.transport); c.transport == nil {
+			return nil, invalid("WrapTransport must not return nil")
+		}
 	}
 	c.preferred.Store(c.pools[0])
 	c.life, c.endLife = context.WithCancel(context.Background())
@@ -89,6 +98,12 @@ func (c *Client) disown(lease *Lease) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.leases, lease)
+}
+
+func (c *Client) logf(format string, arguments ...any) {
+	if c.logger != nil {
+		c.logger.Printf("grey: "+format, arguments...)
+	}
 }
 
 // deadline returns when a call that starts now stops retrying.

@@ -2,7 +2,9 @@ package grey
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
+	"net/http"
 	"net/url"
 	"os"
 	"strconv"
@@ -30,6 +32,24 @@ type Config struct {
 
 	// LookupHost returns the addresses of a name. The default is net.DefaultResolver.LookupHost.
 	LookupHost func(ctx context.Context, host string) ([]string, error)
+
+	// TLS replaces CAFile, CertFile, KeyFile and their variables, and makes HTTPS the default
+	// scheme. New copies it. Its ServerName defaults to each endpoint's host.
+	TLS *tls.Config
+
+	// WrapTransport is called once, and its result sends every attempt, for example to trace it.
+	// That must pass requests on with their context, or one derived from it, and must not buffer
+	// responses. The client ignores HTTP_PROXY and HTTPS_PROXY.
+	WrapTransport func(http.RoundTripper) http.RoundTripper
+
+	// Logger receives a line for each failover, and when an outage begins or ends.
+	// By default, nothing is logged.
+	Logger Logger
+}
+
+// Logger is satisfied by *log.Logger. It must be safe for concurrent use, and should not block.
+type Logger interface {
+	Printf(format string, arguments ...any)
 }
 
 func orDefault[T comparable](value, fallback T) T {
@@ -46,8 +66,10 @@ func (c Config) hasTLSFiles() bool {
 
 func (c Config) withDefaults() (Config, error) {
 	c.Timeout = orDefault(c.Timeout, 30*time.Second)
-	c.CAFile = orDefault(c.CAFile, os.Getenv("GREY_CACERT"))
-	if c.CertFile == "" {
+	if c.TLS == nil {
+		c.CAFile = orDefault(c.CAFile, os.Getenv("GREY_CACERT"))
+	}
+	if c.TLS == nil && c.CertFile == "" {
 		c.CertFile, c.KeyFile = os.Getenv("GREY_CERT"), orDefault(c.KeyFile, os.Getenv("GREY_KEY"))
 	}
 	if c.Endpoints == nil {
@@ -62,6 +84,8 @@ func (c Config) withDefaults() (Config, error) {
 		return c, invalid("the list of endpoints is empty")
 	case c.Timeout < 0:
 		return c, invalid("Timeout must be positive")
+	case c.TLS != nil && c.hasTLSFiles():
+		return c, invalid("set either TLS, or CAFile, CertFile and KeyFile")
 	case c.KeyFile != "" && c.CertFile == "":
 		return c, invalid("KeyFile requires CertFile")
 	case c.Token != "" && c.TokenFile != "":
@@ -75,28 +99,36 @@ func (c Config) withDefaults() (Config, error) {
 
 func (c Config) newPools(wantsTLS bool) ([]*pool, error) {
 	var pools []*pool
-	var files *tlsFiles
+	var currentTLS func() *tls.Config
 	for _, text := range c.Endpoints {
-		endpoint, err := parseEndpoint(text, c.hasTLSFiles())
+		endpoint, err := parseEndpoint(text, c.TLS != nil || c.hasTLSFiles())
 		if err != nil {
 			return nil, err
 		}
 		p := &pool{endpoint: endpoint, lookupHost: c.LookupHost}
 		if endpoint.scheme == "https" {
-			if files == nil {
-				if files, err = newTLSFiles(c.CAFile, c.CertFile, c.KeyFile); err != nil {
+			if currentTLS == nil {
+				if currentTLS, err = c.tlsSource(); err != nil {
 					return nil, err
 				}
 			}
-			p.files = files
+			p.currentTLS = currentTLS
 		}
 		pools = append(pools, p)
 	}
-	if wantsTLS && files == nil {
-		return nil, invalid("CAFile, CertFile and KeyFile require TLS, " +
+	if wantsTLS && currentTLS == nil {
+		return nil, invalid("TLS, CAFile, CertFile and KeyFile require HTTPS, " +
 			"but every endpoint is http://; use https://")
 	}
 	return pools, nil
+}
+
+func (c Config) tlsSource() (func() *tls.Config, error) {
+	if fixed := c.TLS.Clone(); fixed != nil {
+		return func() *tls.Config { return fixed }, nil
+	}
+	files, err := newTLSFiles(c.CAFile, c.CertFile, c.KeyFile)
+	return files.current, err
 }
 
 type endpoint struct{ scheme, host, port string }

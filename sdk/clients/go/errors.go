@@ -59,6 +59,7 @@ type Error struct {
 
 	kind, cause    error
 	mayHaveApplied bool
+	wasAbandoned   bool // the call stopped waiting for this attempt
 }
 
 func (e *Error) Error() string { return "grey: " + e.Message }

@@ -1,4 +1,7 @@
-package grey_test
+package grey
+
+// An external test package would import this module by name, which would break `go mod tidy` in
+// programs that use it under its former name.
 
 import (
 	"context"
@@ -6,24 +9,22 @@ import (
 	"fmt"
 	"log"
 	"time"
-
-	"grey"
 )
 
 var (
 	ctx    = context.Background()
-	client *grey.Client // see the example of New
+	client *Client // see the example of New
 )
 
 func ExampleNew() {
-	client, err := grey.New(grey.Config{Endpoints: []string{"127.0.0.1:8081", "127.0.0.1:8082"}})
+	client, err := New(Config{Endpoints: []string{"127.0.0.1:8081", "127.0.0.1:8082"}})
 	if err != nil {
 		log.Fatal(err)
 	}
 	defer client.Close(ctx)
 
 	switch visits, err := client.Incr(ctx, "visits", 1); {
-	case errors.Is(err, grey.ErrUnknownOutcome):
+	case errors.Is(err, ErrUnknownOutcome):
 		log.Print("the visit may have been counted")
 	case err != nil:
 		log.Print(err)
@@ -43,7 +44,7 @@ func ExampleClient_Scan() {
 }
 
 func ExampleClient_WatchPrefix() {
-	watch, err := client.WatchPrefix(ctx, "jobs/", grey.WithInitial())
+	watch, err := client.WatchPrefix(ctx, "jobs/", WithInitial())
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -58,9 +59,24 @@ func ExampleClient_WatchPrefix() {
 	}
 }
 
+func ExampleLease_Outage() {
+	lease, err := client.Lease(ctx, 10*time.Second)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for lease.Err() == nil {
+		changed, err := lease.Outage()
+		fmt.Println("renewals fail:", err != nil)
+		select {
+		case <-changed:
+		case <-lease.Done():
+		}
+	}
+}
+
 func ExampleClient_Mirror() {
-	report := func(event grey.Event) { log.Print(event.Key, " has changed") }
-	config, err := client.Mirror(ctx, "config/", grey.OnChange(report), grey.WithMaxAge(time.Hour))
+	report := func(event Event) { log.Print(event.Key, " has changed") }
+	config, err := client.Mirror(ctx, "config/", OnChange(report), WithMaxAge(time.Hour))
 	if err != nil {
 		log.Fatal(err)
 	}

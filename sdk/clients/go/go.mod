@@ -1,3 +1,3 @@
-module grey
+module grey.internal/grey
 
 go 1.19

@@ -13,6 +13,7 @@ type Lease struct {
 	id         string
 	ttl        time.Duration
 	lockPrefix string // only for the lease of a lock
+	outage     *outage
 	life       context.Context
 	stop       context.CancelFunc
 	revoking   sync.Once
@@ -50,6 +51,7 @@ func (c *Client) grant(
 	l := &Lease{
 		client: c, id: granted.Lease, ttl: ttl, lockPrefix: lockPrefix,
 		revoked: make(chan struct{}), renewedAt: result.sentAt,
+		outage: c.newOutage("lease " + granted.Lease),
 	}
 	l.life, l.stop = context.WithCancel(context.Background())
 	if !c.adopt(l) {
@@ -152,8 +154,8 @@ func (l *Lease) makeStrict() bool {
 	return l.isStrict
 }
 
-func (l *Lease) renew(ctx context.Context, deadline time.Time) error {
-	r := request{method: "POST", path: l.path(), isUrgent: true, deadline: deadline}
+func (l *Lease) renew(ctx context.Context, deadline time.Time, it *itinerary) error {
+	r := request{method: "POST", path: l.path(), isUrgent: true, deadline: deadline, itinerary: it}
 	// Short attempts get past a node that hangs while there is still time.
 	r.attempt = shorter(longer(l.ttl/8, shortestAttempt), firstAttempt)
 	result, err := l.client.call(ctx, r)
@@ -178,6 +180,7 @@ func (l *Lease) keepAlive() {
 		lostAfter = l.ttl * 2 / 3
 	}
 	var triedAt, retryAt time.Time
+	it := &itinerary{client: l.client, onFailure: l.outage.set}
 	for l.Err() == nil {
 		// One attempt is made just before the lock or lease would be lost, despite Retry-After.
 		renewedAt := l.lastRenewal()
@@ -193,7 +196,11 @@ func (l *Lease) keepAlive() {
 		if triedAt = time.Now(); !triedAt.Before(lastChance) {
 			deadline = triedAt.Add(l.ttl)
 		}
-		if err := l.renew(l.life, deadline); err != nil {
+		err := l.renew(l.life, deadline, it)
+		if l.Err() == nil {
+			l.outage.set(err)
+		}
+		if err != nil {
 			if time.Since(renewedAt) > l.ttl && !errors.Is(err, ErrUnavailable) {
 				l.end("its renewal is refused: " + details(err).Message)
 			}

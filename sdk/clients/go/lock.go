@@ -159,7 +159,8 @@ func (l *Lock) monitor() {
 // waitUntilChanged also returns nil when the context ends. It polls while no watch can be opened,
 // because a waiter that misses its turn blocks the whole queue.
 func (c *Client) waitUntilChanged(ctx context.Context, ticket Item) error {
-	s := stream{client: c, field: "key", subject: ticket.Key, initial: true}
+	s := c.newStream("key", ticket.Key)
+	s.initial = true
 	for nextPause := backoff(time.Second); ; {
 		exists := false
 		err := s.readConnection(ctx, time.Now().Add(firstAttempt), func(next line) bool {
@@ -226,7 +227,7 @@ func (c *contender) queue(ctx context.Context, lease *Lease, value []byte) (Item
 		case lease.makeStrict():
 			return queue[0], nil
 		default:
-			err = lease.renew(ctx, c.deadline(ctx))
+			err = lease.renew(ctx, c.deadline(ctx), nil)
 		}
 		// A waiter keeps its place through an outage.
 		if hasWaited && errors.Is(err, ErrUnavailable) && c.waiting.Err() == nil {

@@ -9,11 +9,12 @@ import (
 // Mirror is a local copy of the keys under a prefix. During an outage it keeps the last state, and
 // Err says why. Once it can no longer follow the cluster, for example after Close, reads fail.
 type Mirror struct {
-	life     context.Context
-	stop     context.CancelFunc
-	maxAge   time.Duration
-	onChange func(Event)
-	isLoaded bool // used only by the stream's goroutine
+	life       context.Context
+	stop       context.CancelFunc
+	connection *outage
+	maxAge     time.Duration
+	onChange   func(Event)
+	isLoaded   bool // used only by the stream's goroutine
 
 	mu              sync.RWMutex
 	values          map[string]string
@@ -30,7 +31,8 @@ func (c *Client) Mirror(ctx context.Context, prefix string, opts ...Option) (*Mi
 	}
 	m := &Mirror{maxAge: o.maxAge, onChange: o.onChange, values: map[string]string{}}
 	m.life, m.stop = context.WithCancel(c.life)
-	s := stream{client: c, field: "prefix", subject: prefix, initial: true, isMirror: true}
+	s := c.newStream("prefix", prefix)
+	s.initial, s.isMirror, m.connection = true, true, s.outage
 	if err := s.start(ctx, m.life, m); err != nil {
 		m.Close()
 		return nil, err

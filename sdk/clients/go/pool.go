@@ -17,12 +17,15 @@ const lookupInterval = 30 * time.Second
 type route struct {
 	pool    *pool
 	address string
+	isFresh bool // on a connection of its own
+	sentAt  time.Time
 }
 
 // pool has the addresses and connections of one endpoint, which may lead to several nodes.
 type pool struct {
 	endpoint   endpoint
-	files      *tlsFiles // nil without TLS
+	currentTLS func() *tls.Config // nil without TLS
+	health     health
 	lookupHost func(context.Context, string) ([]string, error)
 
 	mu        sync.Mutex
@@ -35,37 +38,40 @@ type pool struct {
 	lookupDue time.Time
 }
 
-type dialTimeoutKey struct{}
-
-func dial(ctx context.Context, network, address string) (net.Conn, error) {
-	timeout, _ := ctx.Value(dialTimeoutKey{}).(time.Duration)
-	return (&net.Dialer{Timeout: timeout}).DialContext(ctx, network, address)
-}
-
-func (p *pool) connections() *http.Transport {
+// connections returns the shared transport, or one that opens a connection for one request.
+func (p *pool) connections(isFresh bool) *http.Transport {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.files != nil {
-		if config := p.files.current(); config != p.tls {
+	if p.currentTLS != nil {
+		if config := p.currentTLS(); config != p.tls {
 			p.tls = config
 			p.retireConnections()
 		}
 	}
+	if isFresh {
+		return p.newTransport(false)
+	}
 	if p.transport == nil {
-		config := p.tls.Clone()
-		if config != nil {
-			config.ServerName = p.endpoint.host
-		}
-		p.transport = &http.Transport{
-			DialContext:         dial,
-			TLSClientConfig:     config,
-			TLSHandshakeTimeout: longestAttempt,
-			MaxIdleConnsPerHost: maxConcurrentCalls,
-			IdleConnTimeout:     90 * time.Second,
-			DisableCompression:  true,
-		}
+		p.transport = p.newTransport(true)
 	}
 	return p.transport
+}
+
+func (p *pool) newTransport(keepsAlive bool) *http.Transport {
+	config := p.tls.Clone()
+	if config != nil {
+		config.ServerName = orDefault(config.ServerName, p.endpoint.host)
+		config.NextProtos = nil // this transport speaks only HTTP/1.1
+	}
+	return &http.Transport{
+		DialContext:         dial,
+		TLSClientConfig:     config,
+		TLSHandshakeTimeout: longestAttempt,
+		MaxIdleConnsPerHost: maxConcurrentCalls,
+		IdleConnTimeout:     90 * time.Second,
+		DisableCompression:  true,
+		DisableKeepAlives:   !keepsAlive,
+	}
 }
 
 // avoid tries the address last from now on.

@@ -10,7 +10,6 @@ const (
 	firstAttempt    = 2 * time.Second
 	shortestAttempt = 250 * time.Millisecond
 	longestAttempt  = 30 * time.Second
-	slowResponse    = 50 * time.Millisecond
 	// A rotated token may reach its file a moment after the old one has ended.
 	tokenGrace = 3 * time.Second
 	tokenPoll  = 100 * time.Millisecond
@@ -44,17 +43,18 @@ func (c *Client) call(ctx context.Context, r request) (*response, error) {
 		var cancel context.CancelFunc
 		ctx, cancel = stoppedBy(ctx, c.life.Done())
 		defer cancel()
-		// Only the context would bound the wait of a request with a deadline of its own.
+		// The first wait does not count against the client's timeout. Only the context would bound
+		// it, so a request with a deadline of its own does not queue.
 		if r.deadline.IsZero() {
-			select {
-			case c.slots <- struct{}{}:
-				defer func() { <-c.slots }()
-			case <-ctx.Done(): // retry reports it
-			}
+			r.turn = &turn{slots: c.slots, release: c.slots.acquireRegular(ctx)}
+			defer r.turn.end()
 		}
 	}
 	if r.deadline.IsZero() {
 		r.deadline = c.deadline(ctx)
+	}
+	if r.itinerary == nil {
+		r.itinerary = &itinerary{client: c}
 	}
 	r.attempt = orDefault(r.attempt, firstAttempt)
 	if r.effect != sessionWrite {
@@ -84,35 +84,59 @@ func (c *Client) callJSON(ctx context.Context, r request, document any) (*respon
 	return result, result.decode(document)
 }
 
+// try makes one attempt, and records it in the history and the itinerary.
+func (c *Client) try(
+	ctx context.Context, r *request, token string, past *history,
+) (*response, *Error) {
+	it, query := r.itinerary, encodeQuery(r.query)
+	a := attempt{client: c, route: it.next(), request: *r, query: query, token: token}
+	timeout, patience := c.attemptTimeouts(r, past.slowAttempts)
+	a.timeout, a.patience = timeout, patience
+	result, failure := a.send(ctx, it.addresses)
+	r.turn.endAttempt()
+	if failure == nil || !isTransient(failure) {
+		// A node that is cut off serves stale reads too.
+		if r.query["consistency"] == "" && (failure != nil || !r.defersVerdict) {
+			it.served(a.route)
+		}
+	}
+	if failure == nil {
+		return result, nil
+	}
+	wasSlow := time.Since(a.route.sentAt) >= timeout*3/4
+	past.mayHaveApplied = past.mayHaveApplied || r.effect != harmless && failure.mayHaveApplied
+	past.add(failure, a.route.pool, wasSlow)
+	if isTransient(failure) && (ctx.Err() == nil || failure.wasAbandoned) {
+		it.failed(a.route, failure, wasSlow)
+	}
+	if it.onFailure != nil && ctx.Err() == nil && isTransient(failure) {
+		reason := *past.reason
+		reason.kind = ErrUnavailable
+		it.onFailure(&reason)
+	}
+	return nil, failure
+}
+
 func (c *Client) retry(ctx context.Context, r *request) (*response, error) {
 	nextPause := backoff(shorter(time.Second, r.attempt/2))
 	past := history{rejectedAt: map[*pool]time.Time{}}
 	for {
+		hasSlot := r.turn.beginAttempt(ctx, &r.deadline, &past)
 		if c.life.Err() != nil && !r.isUrgent {
 			past.reason = closed("client")
 			return nil, past.verdict(nil)
 		}
-		if ctx.Err() != nil {
-			return nil, past.verdict(ctx.Err())
+		if ctx.Err() != nil || !hasSlot {
+			break
 		}
 		token := c.token.current()
-		sentAt, timeout := time.Now(), c.attemptTimeout(r, past.slowAttempts)
-		a := attempt{request: r, token: token, timeout: timeout}
-		a.route.pool = c.preferred.Load()
-		result, failure := a.send(ctx)
+		result, failure := c.try(ctx, r, token, &past)
 		if failure == nil {
 			return result, nil
 		}
-		past.mayHaveApplied = past.mayHaveApplied || r.effect != harmless && failure.mayHaveApplied
 		if ctx.Err() != nil && failure.Status == 0 {
-			// A caller with a short time limit must not stay with a node that hangs.
-			if ctx.Err() == context.DeadlineExceeded || time.Since(sentAt) >= slowResponse {
-				c.failOver(a.route)
-			}
 			continue
 		}
-		wasSlow, isFirst := time.Since(sentAt) >= timeout*3/4, past.reason == nil
-		past.add(failure, a.route.pool, wasSlow)
 		if (failure.Status == 401 || failure.Status == 403) && c.token.file != "" {
 			if c.awaitToken(ctx, r, token, &past) {
 				continue
@@ -120,24 +144,23 @@ func (c *Client) retry(ctx context.Context, r *request) (*response, error) {
 			return nil, past.verdict(nil)
 		}
 		past.graceEnd = time.Time{}
-		if isFirst && !wasSlow && failure.Status == 0 {
-			c.preferNext(a.route) // one broken connection does not justify replacing the others
-		} else if isTransient(failure) {
-			c.failOver(a.route)
-		} else {
+		if !isTransient(failure) {
 			return nil, past.verdict(nil)
 		}
 		isRejected := past.reason.Code == "tls" && len(past.rejectedAt) == len(c.pools) &&
-			time.Since(past.rejectedAt[a.route.pool]) > tlsGrace
+			time.Since(past.rejectedAt[past.lastPool]) > tlsGrace
 		if isRejected || past.mayHaveApplied && r.effect == singleWrite {
+			r.itinerary.gaveUp()
 			return nil, past.verdict(nil)
 		}
 		pause := longer(nextPause(), failure.RetryAfter)
 		if pause >= time.Until(r.deadline) {
-			return nil, past.verdict(whyStopped(ctx, r.deadline))
+			break
 		}
 		sleep(ctx, pause)
 	}
+	r.itinerary.gaveUp()
+	return nil, past.verdict(whyStopped(ctx, r.deadline))
 }
 
 // awaitToken reports whether to repeat a denied request. After a 401, it first waits for another
@@ -161,32 +184,14 @@ func (c *Client) awaitToken(ctx context.Context, r *request, sent string, past *
 	return mayRepeat
 }
 
-// attemptTimeout gives every address a short attempt before any gets a longer one.
-func (c *Client) attemptTimeout(r *request, slowAttempts int) time.Duration {
-	timeout, addresses := r.attempt, 0
-	for _, pool := range c.pools {
-		addresses += pool.addressCount()
-	}
-	for round := 0; round < slowAttempts/addresses; round++ {
+// attemptTimeouts gives every address a short attempt before any gets a longer one.
+func (c *Client) attemptTimeouts(r *request, slowAttempts int) (timeout, patience time.Duration) {
+	timeout = r.attempt
+	for round := slowAttempts / c.addressCount(); round > 0; round-- {
 		timeout = shorter(2*timeout, longestAttempt)
 	}
-	return longer(shorter(timeout, time.Until(r.deadline)), shortestAttempt)
-}
-
-// failOver also retires the endpoint's connections: behind a balancer, any of them may lead to the
-// same node.
-func (c *Client) failOver(failed route) {
-	failed.pool.disconnect()
-	c.preferNext(failed)
-}
-
-func (c *Client) preferNext(failed route) {
-	failed.pool.avoid(failed.address)
-	for i, pool := range c.pools {
-		if pool == failed.pool {
-			c.preferred.CompareAndSwap(pool, c.pools[(i+1)%len(c.pools)])
-		}
-	}
+	patience = longer(timeout, firstAttempt)
+	return longer(shorter(timeout, time.Until(r.deadline)), shortestAttempt), patience
 }
 
 // history is what the failed attempts of a request have shown.
@@ -195,14 +200,19 @@ type history struct {
 	retryAfter     time.Duration
 	mayHaveApplied bool
 	slowAttempts   int
+	refusals       int
+	lastPool       *pool
 	rejectedAt     map[*pool]time.Time // the first TLS rejection
 	graceEnd       time.Time           // set while the token is being rejected
 }
 
 func (h *history) add(failure *Error, from *pool, wasSlow bool) {
 	// A refusal explains more than a later connection error.
-	if h.reason == nil || h.reason.Status == 0 || failure.Status != 0 {
+	if h.reason == nil || h.reason.Status == 0 && !failure.wasAbandoned || failure.Status != 0 {
 		h.reason = failure
+	}
+	if h.lastPool = from; failure.Status != 0 {
+		h.refusals++
 	}
 	if failure.Code == "tls" && h.rejectedAt[from].IsZero() {
 		h.rejectedAt[from] = time.Now()
@@ -213,13 +223,21 @@ func (h *history) add(failure *Error, from *pool, wasSlow bool) {
 	h.retryAfter = failure.RetryAfter
 }
 
-// verdict tells "not applied" from "unknown". Without a context's error, there must be a reason.
+// verdict tells "not applied" from "unknown".
 func (h *history) verdict(contextErr error) error {
 	e := h.reason
 	if e == nil {
-		e = details(contextErr)
-	} else if contextErr != nil {
-		e.cause = contextErr
+		const format = "the call ended before a request was sent: %v"
+		reason := contextErr
+		if reason == nil {
+			reason = errors.New("it timed out behind this client's other calls")
+		}
+		return newError(ErrUnavailable, format, reason).because(contextErr)
+	}
+	if contextErr != nil {
+		if e.cause = contextErr; e.wasAbandoned {
+			e.Message += ": " + contextErr.Error()
+		}
 	}
 	e.RetryAfter = h.retryAfter
 	if h.mayHaveApplied && !isConclusive(e) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"sort"
 	"time"
 )
@@ -24,6 +25,14 @@ type wireLine struct {
 	Error           *wireError
 }
 
+func (w wireLine) events() (events []Event) {
+	for _, each := range w.Events {
+		item := each.decode()
+		events = append(events, Event{each.Type, item.Key, item.Value, item.Revision})
+	}
+	return events
+}
+
 type line struct {
 	events   []Event
 	position string
@@ -38,6 +47,14 @@ type stream struct {
 	position       string
 	initial        bool
 	isMirror       bool
+	outage         *outage
+	itinerary      *itinerary
+}
+
+func (c *Client) newStream(field, subject string) *stream {
+	o := c.newOutage(fmt.Sprintf("the watch of %s %q", field, subject))
+	it := &itinerary{client: c, onFailure: o.set}
+	return &stream{client: c, field: field, subject: subject, outage: o, itinerary: it}
 }
 
 func (s *stream) request(deadline time.Time) request {
@@ -47,19 +64,32 @@ func (s *stream) request(deadline time.Time) request {
 	}
 }
 
-func (s *stream) canOpenAnother(ctx context.Context) bool {
-	result, err := s.client.call(ctx, s.request(time.Now().Add(firstAttempt)))
+// canOpenAnother fails over from a lagging node if another one can serve the watch.
+func (s *stream) canOpenAnother(ctx context.Context, lagging route) bool {
+	r := s.request(time.Now().Add(firstAttempt))
+	// If no node can, the next check continues with the nodes that this one had no time for.
+	if r.itinerary, r.defersVerdict = s.itinerary, true; s.itinerary.failures == 0 {
+		s.itinerary.skip(lagging)
+	}
+	result, err := s.client.call(ctx, r)
 	if err != nil {
 		return false
 	}
 	defer result.stream.Close()
 	var first wireLine
-	return json.NewDecoder(result.stream).Decode(&first) == nil && first.Token != ""
+	if json.NewDecoder(result.stream).Decode(&first) != nil || first.Token == "" {
+		s.itinerary.skip(result.route)
+		return false
+	}
+	s.itinerary.suspects = []suspect{{lagging, true}}
+	s.itinerary.served(result.route)
+	return true
 }
 
 // readConnection delivers the lines of one connection until it fails or deliver returns false.
 func (s *stream) readConnection(ctx context.Context, by time.Time, deliver func(line) bool) error {
 	r := s.request(by)
+	r.itinerary = s.itinerary
 	if s.position != "" {
 		r.query["since"] = s.position
 	} else if s.initial {
@@ -75,6 +105,9 @@ func (s *stream) readConnection(ctx context.Context, by time.Time, deliver func(
 		var wire wireLine
 		began := time.Now()
 		if decoder.Decode(&wire) != nil {
+			if result.route.sentAt = began; ctx.Err() == nil && time.Since(began) >= tolerance {
+				s.client.silent(result.route)
+			}
 			break
 		}
 		clock.waited += time.Since(began)
@@ -88,30 +121,32 @@ func (s *stream) readConnection(ctx context.Context, by time.Time, deliver func(
 			}
 			break // if the error is permanent, the next connection is refused with it
 		}
-		next := line{position: wire.Token, isSynced: wire.Synced}
+		next := line{events: wire.events(), position: wire.Token, isSynced: wire.Synced}
 		next.asOf = clock.date(wire, time.Now())
-		for _, each := range wire.Events {
-			item := each.decode()
-			next.events = append(next.events, Event{each.Type, item.Key, item.Value, item.Revision})
-		}
 		isLagging := wire.Events == nil && time.Since(clock.currentAt) > tolerance
+		if isLagging {
+			s.outage.set(newError(ErrUnavailable, "the node or a shard has fallen behind"))
+		} else if time.Since(next.asOf) <= tolerance {
+			s.outage.set(nil)
+		}
 		if !deliver(next) {
 			return nil
 		}
 		if isLagging {
 			// The node may be cut off. But if a shard has no quorum, all nodes lag and none opens a
 			// new watch, while this one still delivers the events of the other shards.
-			s.client.failOver(result.route)
-			if s.canOpenAnother(ctx) {
+			if result.route.sentAt = time.Now(); s.canOpenAnother(ctx, result.route) {
 				return newError(ErrUnavailable, "the node has fallen behind")
 			}
 			clock.currentAt = time.Now()
 		}
 	}
+	ended := newError(ErrUnavailable, "the connection has ended")
 	if ctx.Err() == nil {
-		s.client.failOver(result.route)
+		s.itinerary.skip(result.route)
+		s.outage.set(ended)
 	}
-	return newError(ErrUnavailable, "the connection has ended")
+	return ended
 }
 
 // follow delivers lines until the context ends or an error is permanent. A watch must get its first
@@ -133,6 +168,7 @@ func (s *stream) follow(
 			}
 			to.receive(next)
 			if started != nil && (next.isSynced || !s.isMirror) {
+				s.outage.set(nil) // failures before the start are not an outage
 				close(started)
 				started, startBy = nil, time.Time{}
 			}
@@ -146,7 +182,9 @@ func (s *stream) follow(
 		case !s.outlasts(details(err), started == nil):
 			return err
 		}
-		to.interrupted(err)
+		if to.interrupted(err); details(err).Status == 401 {
+			s.outage.set(err)
+		}
 		if time.Since(began) > tolerance {
 			nextPause = backoff(time.Second)
 		}

@@ -82,20 +82,28 @@ func whyStopped(ctx context.Context, deadline time.Time) error {
 	return ctx.Err()
 }
 
+// detached has the values of a context, but never ends.
+type detached struct{ context.Context }
+
+func (detached) Deadline() (time.Time, bool) { return time.Time{}, false }
+func (detached) Done() <-chan struct{}       { return nil }
+func (detached) Err() error                  { return nil }
+
+const timeoutSteps = 8
+
 // ioTimeout calls expire after d, unless it is stopped. A pause of the process counts as at most an
 // eighth of d, so that a response that has arrived meanwhile is still read.
 func ioTimeout(d time.Duration, expire func()) (stop func()) {
-	const steps = 8
 	var mu sync.Mutex
 	var timer *time.Timer
-	remaining := steps
+	remaining := timeoutSteps
 	mu.Lock()
 	defer mu.Unlock()
-	timer = time.AfterFunc(d/steps, func() {
+	timer = time.AfterFunc(d/timeoutSteps, func() {
 		mu.Lock()
 		defer mu.Unlock()
 		if remaining--; remaining > 0 {
-			timer.Reset(d / steps)
+			timer.Reset(d / timeoutSteps)
 		} else if remaining == 0 {
 			expire()
 		}

@@ -1,25 +1,15 @@
 package grey
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
-	"net"
 	"net/http"
-	"net/http/httptrace"
 	"net/url"
-	"os"
-	"regexp"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 )
-
-// Go 1.19 has no error type for a TLS alert.
-var tlsRejection = regexp.MustCompile(`x509: |tls: .*(certificate|look like a TLS handshake)`)
 
 // effect decides how a request that may have been applied is retried.
 type effect int
@@ -40,6 +30,9 @@ type request struct {
 	isUrgent      bool          // it never queues, and is sent even while the client closes
 	deadline      time.Time     // replaces the client's timeout
 	attempt       time.Duration // replaces firstAttempt
+	itinerary     *itinerary    // continues that of earlier requests
+	defersVerdict bool          // the caller tells the itinerary whether a 2xx response served it
+	turn          *turn         // nil if it does not queue
 	clientID      string
 	serial        uint64
 }
@@ -96,6 +89,10 @@ func (r *response) refusal(status int) *Error {
 	if r.decode(&document) == nil && document.Error != nil && document.Error.Code != "" {
 		e = document.Error.decode()
 	}
+	if target := r.header.Get("Location"); status < 400 && target != "" {
+		e.Message += ", a redirect to " + target + "; the client does not follow redirects, " +
+			"so correct the endpoint"
+	}
 	e.Status = status
 	e.RetryAfter, _ = time.ParseDuration(r.header.Get("Retry-After") + "s")
 	// A proxy can fail after it has forwarded the request.
@@ -126,104 +123,10 @@ func escape(text string) string {
 	return strings.ReplaceAll(url.QueryEscape(text), "+", "%20")
 }
 
-// attempt is one try of a request on one endpoint.
-type attempt struct {
-	route       route
-	request     *request
-	token       string
-	timeout     time.Duration
-	isConnected atomic.Bool
-}
-
-// send returns a 2xx response from the first address that accepts a connection.
-func (a *attempt) send(ctx context.Context) (*response, *Error) {
-	addresses, err := a.route.pool.addresses(ctx, a.timeout)
-	if err != nil {
-		return nil, a.failure(err)
+// encodeQuery ends each parameter with an ampersand.
+func encodeQuery(query map[string]string) (text string) {
+	for name, value := range query {
+		text += name + "=" + escape(value) + "&"
 	}
-	for i := 0; ; i++ {
-		began, limit, isLast := time.Now(), a.timeout, i == len(addresses)-1
-		if !isLast {
-			limit /= 2
-		}
-		a.route.address = addresses[i]
-		result, failure := a.exchange(context.WithValue(ctx, dialTimeoutKey{}, limit))
-		var network *net.OpError
-		isUnreachable := failure != nil && errors.As(failure, &network) && network.Op == "dial"
-		if isLast || !isUnreachable || ctx.Err() != nil {
-			return result, failure
-		}
-		a.route.pool.avoid(a.route.address)
-		a.timeout -= shorter(time.Since(began), limit)
-	}
-}
-
-func (a *attempt) exchange(ctx context.Context) (*response, *Error) {
-	trace := httptrace.ClientTrace{
-		GotConn: func(httptrace.GotConnInfo) { a.isConnected.Store(true) },
-	}
-	ctx, cancel := context.WithCancel(httptrace.WithClientTrace(ctx, &trace))
-	result := &response{route: a.route, sentAt: time.Now()}
-	stop := ioTimeout(a.timeout, cancel)
-	incoming, err := a.roundTrip(ctx)
-	stop()
-	if err != nil {
-		cancel()
-		return nil, a.failure(err)
-	}
-	result.header = incoming.Header
-	if a.request.isStream && incoming.StatusCode < 300 {
-		result.stream = timedBody{incoming.Body, tolerance, cancel}
-		return result, nil
-	}
-	body := timedBody{incoming.Body, a.timeout, cancel}
-	defer body.Close()
-	if result.body, err = io.ReadAll(body); err != nil {
-		return nil, a.failure(err)
-	}
-	if incoming.StatusCode >= 300 {
-		return nil, result.refusal(incoming.StatusCode)
-	}
-	return result, nil
-}
-
-func (a *attempt) roundTrip(ctx context.Context) (*http.Response, error) {
-	r, endpoint := a.request, a.route.pool.endpoint
-	target := r.path + "?"
-	for name, value := range r.query {
-		target += name + "=" + escape(value) + "&"
-	}
-	// The node gives up first, so that its reason arrives.
-	target += "timeout=" + durationText(longer(a.timeout*4/5, time.Millisecond))
-	outgoing, err := http.NewRequestWithContext(ctx, r.method, target, bytes.NewReader(r.body))
-	if err != nil {
-		return nil, err
-	}
-	outgoing.URL.Scheme = endpoint.scheme
-	outgoing.URL.Host = net.JoinHostPort(a.route.address, endpoint.port)
-	outgoing.Host = endpoint.String()
-	for name, value := range r.header {
-		outgoing.Header.Set(name, value)
-	}
-	if r.effect == sessionWrite {
-		outgoing.Header.Set("Grey-Client-Id", r.clientID)
-		outgoing.Header.Set("Grey-Serial", strconv.FormatUint(r.serial, 10))
-	}
-	if a.token != "" {
-		outgoing.Header.Set("Authorization", "Bearer "+a.token)
-	}
-	return a.route.pool.connections().RoundTrip(outgoing)
-}
-
-func (a *attempt) failure(err error) *Error {
-	if errors.Is(err, context.Canceled) {
-		err = os.ErrDeadlineExceeded // by ioTimeout; retry reports the end of the caller's context
-	}
-	e := newError(nil, "%v: %v", a.route.pool.endpoint, err).because(err)
-	if tlsRejection.MatchString(err.Error()) {
-		e.Code = "tls"
-	} else {
-		e.mayHaveApplied = a.isConnected.Load()
-	}
-	return e
+	return text
 }

@@ -25,8 +25,10 @@ type Event struct {
 
 // Watch reports changes, and resumes after a failure without missing or repeating one.
 type Watch struct {
-	life context.Context
-	stop context.CancelFunc
+	life   context.Context
+	stop   context.CancelFunc
+	outage *outage
+	bound  context.Context // ends the watch too; nil unless it comes from WatchContext
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed and replaced when a waiter should look again
@@ -41,15 +43,47 @@ func (c *Client) Watch(ctx context.Context, key string, opts ...Option) (*Watch,
 	if key == "" {
 		return nil, invalid("a key must not be empty")
 	}
-	return c.watch(ctx, stream{client: c, field: "key", subject: key}, opts)
+	return c.watch(ctx, c.newStream("key", key), opts)
 }
 
 // WatchPrefix is like Watch, for all keys under a prefix.
 func (c *Client) WatchPrefix(ctx context.Context, prefix string, opts ...Option) (*Watch, error) {
-	return c.watch(ctx, stream{client: c, field: "prefix", subject: prefix}, opts)
+	return c.watch(ctx, c.newStream("prefix", prefix), opts)
 }
 
-func (c *Client) watch(ctx context.Context, s stream, opts []Option) (*Watch, error) {
+// WatchContext is like Watch, but the watch is also closed when the context ends. The error of Next
+// then matches both ErrClosed and the context's error.
+func (c *Client) WatchContext(ctx context.Context, key string, opts ...Option) (*Watch, error) {
+	w, err := c.Watch(ctx, key, opts...)
+	if err == nil {
+		w.closeWith(ctx)
+	}
+	return w, err
+}
+
+// WatchPrefixContext is like WatchContext, for all keys under a prefix.
+func (c *Client) WatchPrefixContext(
+	ctx context.Context, prefix string, opts ...Option,
+) (*Watch, error) {
+	w, err := c.WatchPrefix(ctx, prefix, opts...)
+	if err == nil {
+		w.closeWith(ctx)
+	}
+	return w, err
+}
+
+func (w *Watch) closeWith(ctx context.Context) {
+	w.bound = ctx
+	go func() {
+		select {
+		case <-ctx.Done():
+			w.Close()
+		case <-w.life.Done():
+		}
+	}()
+}
+
+func (c *Client) watch(ctx context.Context, s *stream, opts []Option) (*Watch, error) {
 	o, err := collect(opts, "WithInitial", "Since")
 	if err != nil {
 		return nil, err
@@ -58,7 +92,7 @@ func (c *Client) watch(ctx context.Context, s stream, opts []Option) (*Watch, er
 		return nil, invalid("pass either Since or WithInitial")
 	}
 	s.initial, s.position = o.initial, o.since
-	w := &Watch{changed: make(chan struct{}), position: o.since}
+	w := &Watch{changed: make(chan struct{}), position: o.since, outage: s.outage}
 	w.life, w.stop = context.WithCancel(c.life)
 	if err := s.start(ctx, w.life, w); err != nil {
 		w.Close()
@@ -74,6 +108,8 @@ func (w *Watch) Next(ctx context.Context) (Event, error) {
 	defer w.mu.Unlock()
 	for {
 		switch {
+		case w.bound != nil && w.bound.Err() != nil:
+			return Event{}, closed("watch").because(w.bound.Err())
 		case w.life.Err() != nil:
 			return Event{}, closed("watch")
 		case ctx.Err() != nil:

@@ -2,6 +2,6 @@ module driver
 
 go 1.19
 
-require grey v0.0.0
+require grey.internal/grey v0.0.0
 
-replace grey => ../../../sdk/clients/go
+replace grey.internal/grey => ../../../sdk/clients/go

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"grey"
+	"grey.internal/grey"
 )
 
 type object = map[string]any

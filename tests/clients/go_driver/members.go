@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"grey"
+	"grey.internal/grey"
 )
 
 var hosts sync.Map
@@ -110,6 +110,17 @@ func (r request) invoke() (any, error) {
 		defer cancel()
 	}
 	target, _ := objects.Load(r.Target)
+	switch r.Member {
+	case "with_notices":
+		return r.withNotices()
+	case "notices":
+		return notices.read(r.key()), nil
+	case "outage_code":
+		if _, err := target.(interruptible).Outage(); err != nil {
+			return describe(err)[1], nil
+		}
+		return nil, nil
+	}
 	switch target := target.(type) {
 	case *grey.Client:
 		return r.onKeys(ctx, target)

@@ -1,24 +1,25 @@
 // The retry policy: failover, backoff, and telling "not applied" from "unknown".
+import { FIRST_ATTEMPT_MS, type Timeouts, Transport } from "./attempt.js";
 import { checkOptions, checkPositive } from "./data.js";
 import { errorFor, GreyError, Unavailable, UnknownOutcome } from "./errors.js";
-import { Pool, type Route } from "./pool.js";
+import { Itinerary, Router } from "./failover.js";
+import { Pool } from "./pool.js";
 import { Sessions } from "./sessions.js";
 import type { Settings } from "./settings.js";
-import { backoff, now, sleep, Slots } from "./timing.js";
-import { Failure, type Request, type Response, Transport } from "./transport.js";
+import { Slots, Turn } from "./slots.js";
+import { backoff, now, sleep } from "./timing.js";
+import { Failure, type Request, type Response } from "./transport.js";
 
-export const FIRST_ATTEMPT_MS = 2000;
+export { FIRST_ATTEMPT_MS };
 const SHORTEST_ATTEMPT_MS = 250;
 const LONGEST_ATTEMPT_MS = 30_000;
 // Past its `deadline`, a call can still get past one node that hangs.
 const SHORTEST_CALL_MS = 2500;
-const MAX_CONCURRENT_CALLS = 64;
 // A rotated token may reach its file a moment after the old one has ended.
 const TOKEN_GRACE_MS = 3000;
 const TOKEN_POLL_MS = 100;
 // An endpoint may lead to other nodes, whose certificates are valid.
 const TLS_GRACE_MS = 1000;
-const SLOW_RESPONSE_MS = 50;
 const TRANSIENT_STATUSES = [0, 408, 429, 500, 502, 503, 504];
 // These also settle earlier attempts: the session recorded them, or every attempt gets them.
 const CONCLUSIVE_CODES = [
@@ -48,19 +49,30 @@ export interface CallOptions extends Limits {
   attemptMs?: number;
   /** Shortens the client's timeout. Such a call does not queue. */
   deadline?: number;
+  /** Continues that of earlier requests. */
+  itinerary?: Itinerary;
+  /** The caller tells the itinerary whether a 2xx response has served it. */
+  defersVerdict?: boolean;
+}
+
+/** The state of one call. */
+interface Call extends CallOptions {
+  itinerary: Itinerary;
+  /** Absent if the call does not queue. */
+  turn?: Turn;
 }
 
 interface Resource {
   close(): void | Promise<void>;
 }
 
-function finalError(last: GreyError, mayHaveApplied: boolean, isTransient: boolean): GreyError {
+function finalError(last: GreyError, mayHaveApplied: boolean, isRetryable: boolean): GreyError {
   const { message, code, status } = last;
   if (mayHaveApplied && !CONCLUSIVE_CODES.includes(code)) {
     const text = `the write may or may not have been applied; last error: ${message}`;
     return new UnknownOutcome(text, code, status);
   }
-  if (!isTransient) return errorFor(message, code, status);
+  if (!isRetryable) return errorFor(message, code, status);
   return new Unavailable(`no node served the request; last error: ${message}`, code, status);
 }
 
@@ -69,15 +81,18 @@ function withToken(request: Request, token?: string): Request {
   return { ...request, headers: { ...request.headers, Authorization: `Bearer ${token}` } };
 }
 
+const isTransient = ({ status, code }: Failure) =>
+  TRANSIENT_STATUSES.includes(status) || code === "no_space";
+const queueError = () =>
+  new Unavailable("the call timed out while it waited for this client's other calls");
 const closedError = () => new GreyError("the client is closed", "closed");
 
 export class Api {
   readonly #transport: Transport;
   readonly #sessions = new Sessions();
-  readonly #slots = new Slots(MAX_CONCURRENT_CALLS);
+  readonly #slots = new Slots();
   readonly #resources = new Set<Resource>();
-  readonly #pools: Pool[];
-  #preferred: Pool;
+  readonly router: Router;
   #isClosed = false;
 
   constructor(
@@ -85,33 +100,28 @@ export class Api {
     readonly timeoutMs: number,
   ) {
     if (!(timeoutMs > 0)) throw new RangeError("timeoutMs must be positive");
-    this.#transport = new Transport();
-    this.#pools = settings.endpoints.map((endpoint) => new Pool(endpoint, settings.tls));
-    this.#preferred = this.#pools[0];
+    this.router = new Router(settings.endpoints.map((each) => new Pool(each, settings.tls)));
+    this.#transport = new Transport(this.router, this.#slots.background);
   }
 
   async call(request: Request, options: CallOptions = {}): Promise<Response> {
+    const call = { ...options, itinerary: options.itinerary ?? new Itinerary(this.router) };
     if (request.isUrgent || request.isStream || options.deadline) {
-      return this.#callInSession(request, options);
+      return this.#callInSession(request, call);
     }
     // A call's own timeout includes its wait for a slot.
     const deadline = now() + (options.timeoutMs ?? Infinity);
-    if (!(await this.#slots.acquire(deadline, options.signal))) {
+    const turn = new Turn(this.#slots, deadline, options.signal);
+    if (!(await turn.begin())) {
       options.signal?.throwIfAborted();
-      throw new Unavailable("the call timed out while it waited for this client's other calls");
+      throw queueError();
     }
     try {
       const timeoutMs = options.timeoutMs && deadline - now();
-      return await this.#callInSession(request, { ...options, timeoutMs });
+      return await this.#callInSession(request, { ...call, timeoutMs, turn });
     } finally {
-      this.#slots.release();
+      turn.end();
     }
-  }
-
-  failOver({ pool, address }: Route): void {
-    pool.avoid(address);
-    if (this.#preferred !== pool) return;
-    this.#preferred = this.#pools[(this.#pools.indexOf(pool) + 1) % this.#pools.length];
   }
 
   /** Makes close() close the resource too, until it is disowned. */
@@ -131,10 +141,10 @@ export class Api {
     this.#isClosed = true;
     await Promise.all([...this.#resources].map((resource) => resource.close()));
     this.#transport.close();
-    for (const pool of this.#pools) pool.retireConnections();
+    for (const pool of this.router.pools) pool.retireConnections();
   }
 
-  async #callInSession(request: Request, options: CallOptions): Promise<Response> {
+  async #callInSession(request: Request, options: Call): Promise<Response> {
     const allowedMs = Math.max((options.deadline ?? Infinity) - now(), SHORTEST_CALL_MS);
     const deadline = now() + (options.timeoutMs ?? Math.min(this.timeoutMs, allowedMs));
     if (!request.isWrite || request.resend) return this.#retry(request, deadline, options);
@@ -147,66 +157,95 @@ export class Api {
       } catch (error) {
         // If no attempt was applied, the write can start again in a new session.
         const hasExpired = error instanceof GreyError && error.code === "session_expired";
-        if (!hasExpired || error instanceof UnknownOutcome || now() > deadline) throw error;
+        const isLate = now() > deadline + (options.turn?.excusedMs ?? 0);
+        if (!hasExpired || error instanceof UnknownOutcome || isLate) throw error;
       }
     }
   }
 
-  async #retry(request: Request, deadline: number, options: CallOptions): Promise<Response> {
-    const { signal, attemptMs = FIRST_ATTEMPT_MS } = options;
+  /** Makes one attempt, and records it in the itinerary. Throws if the signal aborts. */
+  async #try(request: Request, timeouts: Timeouts, call: Call): Promise<Response | Failure> {
+    const { itinerary, signal } = call;
+    const route = itinerary.next();
+    // A node that is cut off serves stale reads too.
+    const provesHealth = !request.query?.consistency;
+    try {
+      const { addresses } = itinerary;
+      const response = await this.#transport.send(route, request, timeouts, addresses, signal);
+      if (provesHealth && !call.defersVerdict) itinerary.served(route);
+      return response;
+    } catch (failure) {
+      if (!(failure instanceof Failure)) {
+        itinerary.abandoned(route);
+        itinerary.gaveUp();
+        throw failure;
+      }
+      failure.pool = route.pool;
+      failure.wasSlow = now() - route.sentAt >= 0.75 * timeouts.timeoutMs;
+      if (isTransient(failure)) itinerary.failed(route, failure);
+      else if (provesHealth) itinerary.served(route);
+      return failure;
+    } finally {
+      call.turn?.endAttempt();
+    }
+  }
+
+  /** Every address gets a short attempt before any gets a longer one. */
+  #timeouts(deadline: number, slowAttempts: number, attemptMs: number): Timeouts {
+    const rounds = Math.floor(slowAttempts / this.router.addressCount);
+    const wantedMs = Math.min(attemptMs * 2 ** rounds, LONGEST_ATTEMPT_MS);
+    const timeoutMs = Math.max(Math.min(wantedMs, deadline - now()), SHORTEST_ATTEMPT_MS);
+    return { timeoutMs, patienceMs: Math.max(wantedMs, FIRST_ATTEMPT_MS), deadline };
+  }
+
+  async #retry(request: Request, firstDeadline: number, call: Call): Promise<Response> {
+    const { signal, itinerary, turn, attemptMs = FIRST_ATTEMPT_MS } = call;
     const { token: source } = this.settings;
+    const deadline = () => firstDeadline + (turn?.excusedMs ?? 0);
     const nextPause = backoff(Math.min(1000, attemptMs / 2));
-    const rejectedAt = new Map<Pool, number>();
-    let mayHaveApplied = false;
-    let slowAttempts = 0;
+    const rejectedAt = new Map<Pool | undefined, number>();
+    let [mayHaveApplied, slowAttempts, refusals] = [false, 0, 0];
     let refusal: Failure | undefined; // it explains more than a later connection error
     let graceEnd: number | undefined; // set while the token is being rejected
     for (;;) {
+      const hasSlot = !turn || (await turn.beginAttempt(deadline(), refusals, refusal?.status));
       const token = await source.current();
       signal?.throwIfAborted();
       if (this.#isClosedFor(request)) throw finalError(closedError(), mayHaveApplied, false);
-      const [route, sentAt] = [{ pool: this.#preferred, address: "" }, now()];
-      // Every address gets a short attempt before any gets a longer one.
-      const addresses = this.#pools.reduce((sum, pool) => sum + pool.addressCount, 0);
-      const wantedMs = attemptMs * 2 ** Math.floor(slowAttempts / addresses);
-      const allowedMs = Math.min(wantedMs, deadline - sentAt, LONGEST_ATTEMPT_MS);
-      const timeoutMs = Math.max(allowedMs, SHORTEST_ATTEMPT_MS);
+      if (!hasSlot) throw finalError(refusal ?? queueError(), mayHaveApplied, true);
+      const timeouts = this.#timeouts(deadline(), slowAttempts, attemptMs);
+      const failure = await this.#try(withToken(request, token), timeouts, call);
+      if (!(failure instanceof Failure)) return failure;
+      const { status, code } = failure;
+      mayHaveApplied ||= Boolean(request.isWrite) && failure.mayHaveApplied;
+      if (failure.wasSlow) slowAttempts++;
+      if (status) [refusal, refusals] = [failure, refusals + 1];
+      let isHopeless = mayHaveApplied && request.resend === "never";
+      if (code === "tls" && !refusal) {
+        const firstAt = rejectedAt.get(failure.pool) ?? now();
+        rejectedAt.set(failure.pool, firstAt);
+        const isEverywhere = rejectedAt.size === this.router.pools.length;
+        isHopeless ||= now() - firstAt > TLS_GRACE_MS && isEverywhere;
+      }
+      if ([401, 403].includes(status) && source.file) {
+        if (now() < (graceEnd ?? Infinity)) {
+          graceEnd ??= Math.min(now() + TOKEN_GRACE_MS, deadline() - SHORTEST_ATTEMPT_MS);
+          if (await this.#awaitToken(request, token, failure, graceEnd, signal)) continue;
+        }
+        if (source.problem) failure.message += `; the token file is unusable: ${source.problem}`;
+      }
+      graceEnd = undefined;
+      const error = finalError(refusal ?? failure, mayHaveApplied, isTransient(failure));
+      error.retryAfterMs = failure.retryAfterMs;
+      if (!isTransient(failure)) throw error;
+      if (!signal?.aborted) itinerary.onFailure?.(error);
+      const pause = Math.max(nextPause(), failure.retryAfterMs);
       try {
-        return await this.#transport.send(route, withToken(request, token), timeoutMs, signal);
-      } catch (failure) {
-        if (!(failure instanceof Failure)) {
-          // A caller whose signal aborts before an attempt ends must not stay with a node that hangs.
-          if (now() - sentAt >= SLOW_RESPONSE_MS) this.failOver(route);
-          throw failure;
-        }
-        const { status, code } = failure;
-        mayHaveApplied ||= Boolean(request.isWrite) && failure.mayHaveApplied;
-        if (now() - sentAt >= 0.75 * timeoutMs) slowAttempts++;
-        if (status) refusal = failure;
-        let isHopeless = mayHaveApplied && request.resend === "never";
-        if (code === "tls" && !refusal) {
-          const firstAt = rejectedAt.get(route.pool) ?? now();
-          rejectedAt.set(route.pool, firstAt);
-          isHopeless ||= now() - firstAt > TLS_GRACE_MS && rejectedAt.size === this.#pools.length;
-        }
-        const isTransient = TRANSIENT_STATUSES.includes(status) || code === "no_space";
-        if ([401, 403].includes(status) && source.file) {
-          if (now() < (graceEnd ?? Infinity)) {
-            graceEnd ??= Math.min(now() + TOKEN_GRACE_MS, deadline - SHORTEST_ATTEMPT_MS);
-            if (await this.#awaitToken(request, token, failure, graceEnd, signal)) continue;
-          }
-          if (source.problem) failure.message += `; the token file is unusable: ${source.problem}`;
-        }
-        graceEnd = undefined;
-        if (isTransient) this.failOver(route);
-        const pause = Math.max(nextPause(), failure.retryAfterMs);
-        isHopeless ||= now() + pause >= deadline;
-        if (isHopeless || !isTransient) {
-          const error = finalError(refusal ?? failure, mayHaveApplied, isTransient);
-          error.retryAfterMs = failure.retryAfterMs;
-          throw error;
-        }
+        if (isHopeless || now() + pause >= deadline()) throw error;
         await sleep(pause, signal);
+      } catch (reason) {
+        itinerary.gaveUp();
+        throw reason;
       }
     }
   }

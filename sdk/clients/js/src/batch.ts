@@ -2,6 +2,7 @@
 import { type Api, type CallOptions, FIRST_ATTEMPT_MS } from "./api.js";
 import { decodeField, type Fields } from "./data.js";
 import { errorFor, GreyError, Unavailable, UnknownOutcome } from "./errors.js";
+import { Itinerary } from "./failover.js";
 import { backoff, now, sleep } from "./timing.js";
 import type { Request, Response } from "./transport.js";
 import type { Op, OpResult } from "./txn.js";
@@ -69,21 +70,25 @@ export async function runBatch(
   }
   const [deadline, nextPause] = [now() + (timeoutMs ?? api.timeoutMs), backoff()];
   const outcomes: Outcome[] = [];
+  const itinerary = new Itinerary(api.router);
   let pending = ops.map((op, index) => ({ ...encode(op), index }));
   while (pending.length > 0) {
     let response: Response;
     try {
       const documents = pending.map((op) => op.document);
-      response = await post(api, documents, { signal, timeoutMs });
+      response = await post(api, documents, { signal, timeoutMs, itinerary, defersVerdict: true });
     } catch (error) {
       if (!(error instanceof GreyError) || outcomes.length === 0) throw error;
       for (const { index } of pending) outcomes[index] = error;
       break;
     }
     const results = response.json<{ results: ResultFields[] }>().results.map(decode);
-    if (results.some((each) => each instanceof Unavailable || each instanceof UnknownOutcome)) {
-      api.failOver(response.route);
-    }
+    const troubled = results.filter(
+      (each) => each instanceof Unavailable || each instanceof UnknownOutcome,
+    );
+    if (troubled.length === 0) itinerary.served(response.route);
+    else itinerary.doubt(response.route, true);
+    if (troubled.length < results.length) response.route.pool.health.served();
     // Operations on one key run in order, so none is retried after a later one has run.
     const lastRun = new Map<string, number>();
     for (const [place, { key, index }] of pending.entries()) {
@@ -96,6 +101,7 @@ export async function runBatch(
     if (pending.length === 0 || timeoutMs <= 0) break;
     await sleep(pause, signal);
   }
+  itinerary.gaveUp();
   checkOutcomes(outcomes);
   return outcomes;
 }

@@ -23,6 +23,7 @@ import {
 import { type Lease, LeaseKeeper } from "./lease.js";
 import { Lock, type LockOptions, readQueue } from "./lock.js";
 import { Mirror, type MirrorOptions } from "./mirror.js";
+import { Outage, type OutageOptions } from "./outage.js";
 import { type Credentials, type Endpoints, Settings } from "./settings.js";
 import { backoff, now, sleep } from "./timing.js";
 import { If, Op, type OpResult, runTxn, type TxnResult } from "./txn.js";
@@ -39,7 +40,8 @@ export interface PutOptions extends Expiry, Limits {
 }
 
 /**
- * A client of one cluster. It applies each write at most once. Up to 64 calls run at a time.
+ * A client of one cluster. It applies each write at most once. Up to 64 calls run at a time,
+ * not counting those that are delayed or retry.
  *
  * Missing arguments come from GREY_ENDPOINTS, GREY_TOKEN, GREY_TOKEN_FILE, GREY_CACERT, GREY_CERT
  * and GREY_KEY.
@@ -155,9 +157,10 @@ export class Client {
   }
 
   /** Grants a lease, and renews it until it is closed. */
-  async lease(options: Limits & { ttlMs?: number } = {}): Promise<Lease> {
-    const limits = limitsOf(options, "ttlMs");
-    return LeaseKeeper.grant(this.#api, options.ttlMs ?? 15_000, undefined, limits);
+  async lease(options: Limits & OutageOptions & { ttlMs?: number } = {}): Promise<Lease> {
+    const limits = limitsOf(options, "ttlMs", "onOutage");
+    const outage = new Outage(options.onOutage);
+    return LeaseKeeper.grant(this.#api, options.ttlMs ?? 15_000, outage, undefined, limits);
   }
 
   /** Waits for the lock, which is not reentrant. */

@@ -19,6 +19,7 @@ export type { ReadOptions, ScanOptions } from "./keys.js";
 export type { Lease } from "./lease.js";
 export type { Lock, LockOptions } from "./lock.js";
 export type { Mirror, MirrorOptions } from "./mirror.js";
+export type { OutageOptions } from "./outage.js";
 export { If, Op } from "./txn.js";
 export type { OpResult, TxnResult } from "./txn.js";
 export type { Watch, WatchOptions } from "./watch.js";

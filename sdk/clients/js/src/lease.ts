@@ -2,7 +2,9 @@
 import { type Api, type CallOptions, FIRST_ATTEMPT_MS } from "./api.js";
 import { ttlText } from "./data.js";
 import { GreyError, ignore, LockLost, NotFound, Unavailable } from "./errors.js";
+import { Itinerary } from "./failover.js";
 import { keyPath } from "./keys.js";
+import type { Outage } from "./outage.js";
 import { now, sleep } from "./timing.js";
 
 /** Its keys are deleted when it is closed, or one TTL after this process stops renewing it. */
@@ -12,6 +14,8 @@ export interface Lease {
   readonly lost: boolean;
   /** Aborts when `lost` becomes true. */
   readonly signal: AbortSignal;
+  /** Why the last renewal failed, if it did. */
+  readonly outage?: GreyError;
   /** Revokes the lease. If that fails, the lease expires. */
   close(): Promise<void>;
 }
@@ -29,12 +33,14 @@ export class LeaseKeeper implements Lease {
     readonly id: string,
     private readonly ttlMs: number,
     private renewedAt: number,
+    private readonly connection: Outage,
     private readonly lockPrefix?: string,
   ) {}
 
   static async grant(
     api: Api,
     ttlMs: number,
+    outage: Outage,
     lockPrefix?: string,
     limits?: CallOptions,
   ): Promise<LeaseKeeper> {
@@ -43,10 +49,15 @@ export class LeaseKeeper implements Lease {
     // A session would tie the grant to one shard. A duplicate has no keys and expires.
     const response = await api.call({ method: "POST", path: "/v1/leases", query }, limits);
     const { lease } = response.json<{ lease: string }>();
-    const keeper = new LeaseKeeper(api, lease, ttlMs, sentAt, lockPrefix);
+    const keeper = new LeaseKeeper(api, lease, ttlMs, sentAt, outage, lockPrefix);
+    outage.set(undefined); // a lock's waiter may have lost an earlier lease
     api.adopt(keeper);
     keeper.#keepAlive().catch((error) => keeper.end(String(error)));
     return keeper;
+  }
+
+  get outage(): GreyError | undefined {
+    return this.connection.error;
   }
 
   /** Reads the clock, so it is right even just after the event loop was blocked. */
@@ -100,6 +111,7 @@ export class LeaseKeeper implements Lease {
   async #keepAlive(): Promise<void> {
     const { signal, ttlMs } = this;
     let [triedAt, retryAt] = [-Infinity, -Infinity];
+    const itinerary = new Itinerary(this.api.router, this.connection.set);
     while (!this.lost) {
       // One attempt is made just before the lock or lease would be lost, despite Retry-After.
       const lastChance = this.renewedAt + ttlMs * ((this.lockPrefix ? 2 / 3 : 1) - 1 / 12);
@@ -113,9 +125,12 @@ export class LeaseKeeper implements Lease {
       try {
         await this.renew({
           signal,
+          itinerary,
           timeoutMs: triedAt < lastChance ? lastChance - triedAt : ttlMs,
         });
+        if (!this.lost) this.connection.set(undefined);
       } catch (error) {
+        if (error instanceof GreyError && !this.lost) this.connection.set(error);
         if (now() > this.renewedAt + ttlMs && !(error instanceof Unavailable)) throw error;
         const askedMs = error instanceof GreyError ? error.retryAfterMs : 0;
         retryAt = now() + Math.max(askedMs, Math.min(ttlMs / 8, 1000));

@@ -6,14 +6,15 @@ import { checkOptions, type Data, type Item, toBytes } from "./data.js";
 import { ConditionFailed, GreyError, ignore, LockBusy, Unavailable } from "./errors.js";
 import { get, scan, writeRequest } from "./keys.js";
 import { LeaseKeeper } from "./lease.js";
+import { Outage, type OutageOptions } from "./outage.js";
 import { backoff, now, sleep, until } from "./timing.js";
 import { If } from "./txn.js";
-import { readConnection } from "./watch.js";
+import { Stream } from "./stream.js";
 
 // After that, a failed contender leaves the queue in the background.
 const CLEANUP_WAIT_MS = 1000;
 
-export interface LockOptions {
+export interface LockOptions extends OutageOptions {
   /** Default: 15 s. */
   ttlMs?: number;
   /** Throw LockBusy if another client still holds the lock after this time. Default: no limit. */
@@ -35,9 +36,8 @@ export async function readQueue(api: Api, name: string, limits?: CallOptions): P
 }
 
 /** False if the watch failed before it reported a change. */
-async function watchForChange(api: Api, ticket: Item, signal: AbortSignal): Promise<boolean> {
-  const { key, revision } = ticket;
-  const lines = readConnection(api, { key }, { initial: "true" }, signal, FIRST_ATTEMPT_MS);
+async function watchForChange(stream: Stream, { revision }: Item): Promise<boolean> {
+  const lines = stream.readConnection({ initial: "true" }, FIRST_ATTEMPT_MS);
   let exists = false;
   for await (const { events, isSynced } of lines) {
     if (events.some((event) => event.type !== "put" || event.revision !== revision)) return true;
@@ -52,7 +52,8 @@ async function waitUntilChanged(api: Api, ticket: Item, signal: AbortSignal): Pr
   const nextPause = backoff();
   const differs = async () =>
     (await get(api, ticket.key, { signal }))?.revision !== ticket.revision;
-  while (!(await watchForChange(api, ticket, signal).catch(ignore(GreyError)))) {
+  const stream = new Stream(api, { key: ticket.key }, signal);
+  while (!(await watchForChange(stream, ticket).catch(ignore(GreyError)))) {
     await sleep(nextPause(), signal);
     if (await differs().catch(ignore(Unavailable))) return;
   }
@@ -119,12 +120,13 @@ export class Lock {
 
   /** @internal */
   static async acquire(api: Api, name: string, value: Data, options: LockOptions): Promise<Lock> {
-    checkOptions(options, "ttlMs", "waitMs", "signal");
+    checkOptions(options, "ttlMs", "waitMs", "signal", "onOutage");
+    const outage = new Outage(options.onOutage);
     const { ttlMs = 15_000, waitMs = Infinity, signal } = options;
     const [prefix, body, deadline] = [lockPrefix(name), toBytes(value), now() + waitMs];
     for (;;) {
       signal?.throwIfAborted();
-      const keeper = await LeaseKeeper.grant(api, ttlMs, prefix, { signal, deadline });
+      const keeper = await LeaseKeeper.grant(api, ttlMs, outage, prefix, { signal, deadline });
       let ticket: Item | undefined;
       try {
         const query = { lease: keeper.id };
@@ -154,6 +156,11 @@ export class Lock {
   /** Becomes true a third of the TTL before the lease can expire, or when the key is deleted. */
   get lost(): boolean {
     return this.#keeper.lost;
+  }
+
+  /** Why the last renewal failed, if it did. The lock is held until `lost` is true. */
+  get outage(): GreyError | undefined {
+    return this.#keeper.outage;
   }
 
   /** Throws LockLost unless the lock is held. */

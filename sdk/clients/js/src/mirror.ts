@@ -2,10 +2,11 @@
 import type { Api } from "./api.js";
 import { checkOptions, checkPositive, type Data, keyText, type WatchEvent } from "./data.js";
 import { AccessDenied, GreyError, Unavailable } from "./errors.js";
+import { Outage, type OutageOptions } from "./outage.js";
 import { now } from "./timing.js";
-import { follow, type Line, TOLERANCE_MS } from "./watch.js";
+import { type Line, Stream, TOLERANCE_MS } from "./stream.js";
 
-export interface MirrorOptions {
+export interface MirrorOptions extends OutageOptions {
   /** Called, and awaited, for each change after the first listing, once it has been applied. */
   onChange?: (event: WatchEvent) => unknown;
   /** While `ageMs` exceeds this, reading the mirror throws Unavailable. */
@@ -27,21 +28,23 @@ export class Mirror {
 
   private constructor(
     private readonly api: Api,
+    private readonly connection: Outage,
     private readonly maxAgeMs = Infinity,
   ) {}
 
   /** @internal */
   static async open(api: Api, prefix: Data, options: MirrorOptions): Promise<Mirror> {
-    checkOptions(options, "onChange", "maxAgeMs", "timeoutMs");
+    checkOptions(options, "onChange", "onOutage", "maxAgeMs", "timeoutMs");
     const { onChange, maxAgeMs, timeoutMs } = options;
     checkPositive("maxAgeMs", maxAgeMs);
     checkPositive("timeoutMs", timeoutMs);
     if (onChange && typeof onChange !== "function")
       throw new TypeError("the option 'onChange' must be a function");
-    const mirror = new Mirror(api, maxAgeMs);
-    const onOutage = (error: GreyError) => (mirror.#outage = error);
+    const mirror = new Mirror(api, new Outage(options.onOutage), maxAgeMs);
+    const onInterrupt = (error: GreyError) => (mirror.#outage = error);
     const start = { initial: true, timeoutMs };
-    const lines = follow(api, { prefix }, start, mirror.#stop.signal, onOutage);
+    const stream = new Stream(api, { prefix }, mirror.#stop.signal, onInterrupt);
+    const lines = stream.follow(start, mirror.connection);
     while (!mirror.#apply((await lines.next()).value));
     mirror.#follow(lines, onChange).catch((error) => mirror.#end(error));
     api.adopt(mirror);
@@ -63,6 +66,11 @@ export class Mirror {
     if (this.#stop.signal.aborted) return this.#stop.signal.reason;
     if (this.#outage || this.ageMs <= TOLERANCE_MS) return this.#outage;
     return new Unavailable("the node, a shard or this process has fallen behind");
+  }
+
+  /** Why the mirror is disconnected or more than 6 s behind, if it is. */
+  get outage(): GreyError | undefined {
+    return this.connection.error;
   }
 
   /** The error, while the token file's token is rejected. The mirror keeps its state and retries. */

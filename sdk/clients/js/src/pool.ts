@@ -5,6 +5,7 @@ import * as https from "node:https";
 import { isIP } from "node:net";
 import type { SecureContext } from "node:tls";
 
+import { Health } from "./health.js";
 import type { Endpoint } from "./settings.js";
 import { ioTimeout, now } from "./timing.js";
 import type { TlsFiles } from "./tls.js";
@@ -15,9 +16,13 @@ const LOOKUP_INTERVAL_MS = 30_000;
 export interface Route {
   pool: Pool;
   address: string;
+  /** On a connection of its own. */
+  isFresh: boolean;
+  sentAt: number;
 }
 
 export class Pool {
+  readonly health = new Health();
   #agent?: http.Agent;
   #context?: SecureContext;
   #failedAt = new Map<string, number>(); // for each known address; 0 if it has not failed
@@ -34,13 +39,15 @@ export class Pool {
     return this.#failedAt.size || 1;
   }
 
-  agent(): http.Agent {
+  /** The shared agent, or one that opens a connection for one request. */
+  agent(isFresh: boolean): http.Agent {
     const { isTls } = this.endpoint;
     const secureContext = isTls ? this.tls?.context() : undefined;
     if (secureContext !== this.#context) this.retireConnections();
     this.#context = secureContext;
-    const options = { keepAlive: true, maxFreeSockets: 64, secureContext };
-    return (this.#agent ??= new (isTls ? https : http).Agent(options));
+    const { Agent } = isTls ? https : http;
+    const options = { keepAlive: !isFresh, maxFreeSockets: 64, secureContext };
+    return isFresh ? new Agent(options) : (this.#agent ??= new Agent(options));
   }
 
   /** The one that failed last comes last. While the name server fails, the known ones are used. */
@@ -65,11 +72,15 @@ export class Pool {
     return [...this.#failedAt].sort((a, b) => a[1] - b[1]).map(([address]) => address);
   }
 
-  /** Tries the address last. Behind a balancer, any idle connection may lead to the same node. */
+  /** Tries the address last. */
   avoid(address: string): void {
     if (this.#failedAt.has(address)) this.#failedAt.set(address, now());
     this.#lookupDueAt = 0;
-    this.#closeIdle();
+  }
+
+  /** Closes the idle connections. Behind a balancer, any of them may lead to a node that failed. */
+  drop(unlessDoneSince: number): void {
+    if (this.health.claimDrop(unlessDoneSince)) this.#closeIdle();
   }
 
   /** Closes the idle connections, and the others when their requests end. */

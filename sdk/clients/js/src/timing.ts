@@ -10,13 +10,13 @@ export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   await setTimeout(Math.max(ms, 0), undefined, { signal }).catch(() => signal?.throwIfAborted());
 }
 
-const TIMEOUT_STEPS = 8;
+export const TIMEOUT_STEPS = 8;
 
 /**
  * A timeout for I/O; returns the function that cancels it. A blocked event loop can neither send
  * nor read, so a block of any length counts as one step, and sockets are read once more at the end.
  */
-export function ioTimeout(ms: number, expire: () => void): () => void {
+export function ioTimeout(ms: number, expire: () => void, keepsAlive = true): () => void {
   let steps = 0;
   let last: NodeJS.Immediate | undefined;
   const timer = setInterval(
@@ -27,6 +27,7 @@ export function ioTimeout(ms: number, expire: () => void): () => void {
     },
     Math.max(ms / TIMEOUT_STEPS, 1),
   );
+  if (!keepsAlive) timer.unref();
   return () => {
     clearInterval(timer);
     clearImmediate(last);
@@ -59,41 +60,5 @@ export async function until(
   } finally {
     clearTimeout(timer);
     for (const signal of signals) signal?.removeEventListener("abort", abort);
-  }
-}
-
-/** Limits the number of tasks that run at a time. The others wait in order. */
-export class Slots {
-  readonly #waiting = new Set<() => void>();
-
-  constructor(private free: number) {}
-
-  /** False if the deadline passes or the signal aborts first. Otherwise, call release() later. */
-  async acquire(deadline: number, signal?: AbortSignal): Promise<boolean> {
-    if (this.free > 0) {
-      this.free--;
-      return true;
-    }
-    let isGranted = false;
-    const wait = (stop?: AbortSignal) =>
-      new Promise<void>((resolve) => {
-        const grant = () => {
-          isGranted = true;
-          resolve();
-        };
-        this.#waiting.add(grant);
-        stop?.addEventListener("abort", () => {
-          this.#waiting.delete(grant);
-          resolve();
-        });
-      });
-    await (signal || deadline < Infinity ? until(deadline, [signal], wait) : wait());
-    return isGranted;
-  }
-
-  release(): void {
-    const [next] = this.#waiting;
-    if (this.#waiting.delete(next)) next();
-    else this.free++;
   }
 }

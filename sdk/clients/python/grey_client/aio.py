@@ -6,7 +6,7 @@ import inspect
 import os
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable
 from concurrent import futures
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 from contextlib import suppress
 from functools import cached_property, partial
 from typing import Any, TypeVar, overload
@@ -14,33 +14,31 @@ from typing import Any, TypeVar, overload
 from . import keys
 from .client import Client
 from .data import Data, Duration, Event, HasId, Item, Ttl, to_bytes
-from .errors import Unavailable
+from .errors import Error, Unavailable
 from .lease import Lease
 from .lock import Lock
 from .mirror import Mirror
+from .outage import OnOutage
 from .scope import Scope, now, spawn, time_left
 from .settings import Endpoints
+from .slots import OVERDUE_AFTER, Lane, Slots, Turn
 from .tls import File
 from .txn import If, Op, OpResult, TxnResult, conflict_pauses, swap
 from .watch import Watch
+from .workers import Workers
 
 T = TypeVar("T")
 W = TypeVar("W", bound="AsyncResource")
 R = TypeVar("R", Lease, Lock, Mirror, Watch)
-MAX_CONCURRENT_CALLS = 64
 
 
 async def in_thread(work: Callable[[], T], submit: Callable[[Callable[[], T]], Future[T]] = spawn,
-                    discard: Callable[[Future[T]], object] | None = None, start_within: float | None = None) -> T:
+                    discard: Callable[[Future[T]], object] | None = None) -> T:
     """If the task is cancelled, `discard` receives the future once it is done."""
     scope = Scope()
     future = submit(lambda: scope.run(work))
     result = asyncio.wrap_future(future)
     try:
-        if start_within is not None:
-            await asyncio.wait([result], timeout=start_within)
-            if future.cancel():
-                raise Unavailable("the call timed out while it waited for this client's other calls")
         return await result
     except asyncio.CancelledError:
         result.cancel()
@@ -48,6 +46,20 @@ async def in_thread(work: Callable[[], T], submit: Callable[[Callable[[], T]], F
         if discard:
             future.add_done_callback(discard)
         raise
+
+
+async def acquire(lane: Lane, timeout: float | None) -> None:
+    if lane.try_acquire():
+        return
+    granted = lane.request()
+    try:
+        await asyncio.wait([asyncio.wrap_future(granted)], timeout=timeout)
+    except BaseException:
+        if not granted.cancel():
+            lane.release()
+        raise
+    if granted.cancel():
+        raise Unavailable("the call timed out while it waited for this client's other calls")
 
 
 def close_unwanted(opened: Future[Any]) -> None:
@@ -96,6 +108,11 @@ class OpeningWatch(Opening["AsyncWatch"]):
 class AsyncResource:
     def __init__(self, resource: Lease | Lock | Watch) -> None:
         self._exit: Callable[..., None] = resource.__exit__
+        self._resource = resource
+
+    @property
+    def outage(self) -> Error | None:
+        return self._resource.outage
 
     async def __aenter__(self: W) -> W:
         return self
@@ -116,17 +133,19 @@ def when_done(future: Future[Any]) -> asyncio.Event:
     return done
 
 
-def in_loop(callback: Callable[[Event], object]) -> Callable[[Event], None]:
+def in_loop(name: str, callback: Callable[[T], object] | None) -> Callable[[T], None] | None:
     """A function for other threads, which runs the callback in the current event loop and waits for it."""
+    if callback is None:
+        return None
     if not callable(callback):
-        raise TypeError(f"on_change must be callable, not {callback!r}")
-    loop = asyncio.get_running_loop()
+        raise TypeError(f"{name} must be callable, not {callback!r}")
+    loop, report = asyncio.get_running_loop(), callback
 
-    async def run(event: Event) -> None:
-        if inspect.isawaitable(result := callback(event)):
+    async def run(event: T) -> None:
+        if inspect.isawaitable(result := report(event)):
             await result
 
-    def call(event: Event) -> None:
+    def call(event: T) -> None:
         future = asyncio.run_coroutine_threadsafe(run(event), loop)
         while not future.done() and not loop.is_closed():
             futures.wait([future], 1)
@@ -239,8 +258,9 @@ class AsyncLock(AsyncResource):
 
 
 class AsyncClient:
-    """See Client. Up to 64 calls run at a time, not counting watches, leases and locks.
+    """See Client. Up to 64 calls run at a time, not counting watches, leases, locks and delayed calls.
 
+    `on_outage` runs in the event loop, and may be async.
     A cancelled write may or may not be applied. A cancelled wait for a lock leaves the queue."""
 
     def __init__(self, endpoints: Endpoints | None = None, *, timeout: Duration = 30, token: str | None = None,
@@ -248,15 +268,29 @@ class AsyncClient:
                  key_file: File | None = None) -> None:
         self._client = Client(endpoints, timeout=timeout, token=token, token_file=token_file, ca_file=ca_file,
                               cert_file=cert_file, key_file=key_file)
-        self._workers: dict[int, ThreadPoolExecutor] = {}  # by process id: threads do not survive a fork
+        self._workers: dict[int, tuple[Workers, Slots]] = {}  # by process id: threads do not survive a fork
 
     async def _call(self, timeout: Duration | None, method: Callable[..., T], *arguments: Any, **options: Any) -> T:
         """A call's own timeout includes its wait for a worker."""
         deadline = None if timeout is None else now() + self._client._api.limit(timeout)
         if os.getpid() not in self._workers:
-            self._workers[os.getpid()] = ThreadPoolExecutor(MAX_CONCURRENT_CALLS, "grey-client")
-        return await in_thread(lambda: method(*arguments, **options, timeout=time_left(deadline)),
-                               self._workers[os.getpid()].submit, start_within=time_left(deadline))
+            self._workers.setdefault(os.getpid(), (Workers(), Slots()))
+        workers, slots = self._workers[os.getpid()]
+        await acquire(slots.regular, time_left(deadline))
+        turn = Turn(slots, timeout is not None)
+
+        def work() -> T:
+            with turn.running():
+                return method(*arguments, **options, timeout=time_left(deadline))
+
+        timer = asyncio.get_running_loop().call_later(OVERDUE_AFTER, turn.mark_overdue)
+        try:
+            return await in_thread(work, workers.submit)
+        except RuntimeError:  # no thread could start
+            turn.end()
+            raise
+        finally:
+            timer.cancel()
 
     async def get(self, key: Data, *, stale: bool = False, timeout: Duration | None = None) -> Item | None:
         return await self._call(timeout, self._client.get, key, stale=stale)
@@ -310,33 +344,40 @@ class AsyncClient:
                 return value
 
     def watch(self, key: Data | None = None, *, prefix: Data | None = None, initial: bool = False,
-              since: str | None = None, timeout: Duration | None = None) -> OpeningWatch:
-        return OpeningWatch(
-            lambda: self._client.watch(key, prefix=prefix, initial=initial, since=since, timeout=timeout), AsyncWatch)
+              since: str | None = None, timeout: Duration | None = None,
+              on_outage: OnOutage | None = None) -> OpeningWatch:
+        return OpeningWatch(partial(self._client.watch, key, prefix=prefix, initial=initial, since=since,
+                                    timeout=timeout, on_outage=in_loop("on_outage", on_outage)), AsyncWatch)
 
     def mirror(self, prefix: Data, *, on_change: Callable[[Event], object] | None = None,
-               max_age: Duration | None = None, timeout: Duration | None = None) -> Opening[Mirror]:
+               max_age: Duration | None = None, timeout: Duration | None = None,
+               on_outage: OnOutage | None = None) -> Opening[Mirror]:
         """Reading and closing a Mirror do not block. `on_change` runs in the event loop, and may be async."""
-        report = None if on_change is None else in_loop(on_change)
-        return Opening(lambda: self._client.mirror(prefix, on_change=report, max_age=max_age, timeout=timeout),
-                       lambda mirror: mirror)
+        return Opening(partial(self._client.mirror, prefix, on_change=in_loop("on_change", on_change), max_age=max_age,
+                               timeout=timeout, on_outage=in_loop("on_outage", on_outage)), lambda mirror: mirror)
 
-    def lease(self, ttl: Ttl = 15, *, timeout: Duration | None = None) -> Opening[AsyncLease]:
-        return Opening(lambda: self._client.lease(ttl, timeout=timeout), AsyncLease)
+    def lease(self, ttl: Ttl = 15, *, timeout: Duration | None = None,
+              on_outage: OnOutage | None = None) -> Opening[AsyncLease]:
+        return Opening(partial(self._client.lease, ttl, timeout=timeout, on_outage=in_loop("on_outage", on_outage)),
+                       AsyncLease)
 
-    def lock(self, name: str, *, ttl: Ttl = 15, wait: Duration | None = None) -> Opening[AsyncLock]:
-        return Opening(lambda: self._client.lock(name, ttl=ttl, wait=wait), AsyncLock)
+    def lock(self, name: str, *, ttl: Ttl = 15, wait: Duration | None = None,
+             on_outage: OnOutage | None = None) -> Opening[AsyncLock]:
+        return Opening(partial(self._client.lock, name, ttl=ttl, wait=wait, on_outage=in_loop("on_outage", on_outage)),
+                       AsyncLock)
 
-    def elect(self, name: str, value: Data, *, ttl: Ttl = 15, wait: Duration | None = None) -> Opening[AsyncLock]:
-        return Opening(lambda: self._client.elect(name, value, ttl=ttl, wait=wait), AsyncLock)
+    def elect(self, name: str, value: Data, *, ttl: Ttl = 15, wait: Duration | None = None,
+              on_outage: OnOutage | None = None) -> Opening[AsyncLock]:
+        return Opening(partial(self._client.elect, name, value, ttl=ttl, wait=wait,
+                               on_outage=in_loop("on_outage", on_outage)), AsyncLock)
 
     async def leader(self, name: str, *, timeout: Duration | None = None) -> Item | None:
         return await self._call(timeout, self._client.leader, name)
 
     async def close(self) -> None:
         await in_thread(self._client.close)
-        if workers := self._workers.pop(os.getpid(), None):
-            workers.shutdown(wait=False)
+        if own := self._workers.get(os.getpid()):
+            own[0].close()
 
     async def __aenter__(self) -> AsyncClient:
         return self

@@ -2,10 +2,13 @@
 import json
 from collections.abc import Iterable
 
-from .api import FIRST_ATTEMPT_TIMEOUT, Api
+from .api import Api
+from .attempt import FIRST_ATTEMPT_TIMEOUT
 from .data import Json, decode_field
 from .errors import BatchFailed, Error, Unavailable, UnknownOutcome, error_for
+from .failover import Itinerary
 from .scope import backoff, current_scope, now
+from .slots import pause
 from .transport import Request, Response
 from .txn import Op, OpResult
 
@@ -33,11 +36,12 @@ def decode(result: Json) -> Outcome:
     return Unavailable(message, code) if error.get("retryable") else error_for(message, code, 0)
 
 
-def post(api: Api, ops: list[tuple[str, Json]], timeout: float) -> Response:
+def post(api: Api, ops: list[tuple[str, Json]], timeout: float, itinerary: Itinerary) -> Response:
     body = json.dumps({"ops": [{kind: fields} for kind, fields in ops]}).encode()
     is_write = any(kind != "get" for kind, _ in ops)
-    request = Request("POST", "/v1/batch", {}, {"Content-Type": "application/json"}, body, is_write, resend="never")
-    return api.call(request, None, timeout, WRITE_ATTEMPT_TIMEOUT if is_write else FIRST_ATTEMPT_TIMEOUT)
+    request = Request("POST", "/v1/batch", {}, {"Content-Type": "application/json"}, body, is_write, resend="never",
+                      defers_verdict=True)
+    return api.call(request, None, timeout, WRITE_ATTEMPT_TIMEOUT if is_write else FIRST_ATTEMPT_TIMEOUT, itinerary)
 
 
 def run_batch(api: Api, operations: Iterable[Op], timeout: float) -> list[OpResult | None]:
@@ -45,23 +49,29 @@ def run_batch(api: Api, operations: Iterable[Op], timeout: float) -> list[OpResu
     keys = [fields["key_base64"] for _, fields in ops]
     outcomes: dict[int, Outcome] = {}
     pending, deadline, pauses = list(range(len(ops))), now() + timeout, backoff()
+    itinerary = Itinerary(api.router)
     while pending:
         try:
-            response = post(api, [ops[index] for index in pending], max(deadline - now(), 0.001))
+            response = post(api, [ops[index] for index in pending], max(deadline - now(), 0.001), itinerary)
         except Error as error:
             if not outcomes:
                 raise
             outcomes.update(dict.fromkeys(pending, error))
             break
         outcomes.update(zip(pending, map(decode, response.json()["results"]), strict=True))
-        if any(isinstance(outcomes[index], (Unavailable, UnknownOutcome)) for index in pending):
-            api.fail_over(response.route)
+        if troubled := sum(isinstance(outcomes[index], (Unavailable, UnknownOutcome)) for index in pending):
+            itinerary.doubt(response.route, True)
+        else:
+            itinerary.served(response.route)
+        if troubled < len(pending):
+            response.route.pool.health.served()
         # Operations on one key run in order, so none is retried after a later one has run.
         last_run = {keys[index]: index for index in pending if not isinstance(outcomes[index], Unavailable)}
         pending = [index for index in pending if index > last_run.get(keys[index], -1)]
-        if not pending or now() + (pause := next(pauses)) >= deadline:
+        if not pending or now() + (delay := next(pauses)) >= deadline:
             break
-        current_scope().sleep(pause)
+        pause(current_scope(), delay)
+    itinerary.gave_up()
     if errors := [(index, each) for index, each in outcomes.items() if isinstance(each, Error)]:
         index, first = errors[0]
         failure = BatchFailed(f"{len(errors)} of {len(ops)} operations failed; operation {index}: {first}", first.code)

@@ -14,6 +14,7 @@ from .data import Data, Duration, Event, HasId, Item, Ttl, expiry, to_bytes
 from .lease import Lease, LeaseKeeper
 from .lock import Lock, acquire, read_queue
 from .mirror import Mirror
+from .outage import OnOutage, Outage
 from .scope import now, time_left
 from .settings import Endpoints, Settings
 from .tls import File
@@ -99,32 +100,38 @@ class Client:
                 return value
 
     def watch(self, key: Data | None = None, *, prefix: Data | None = None, initial: bool = False,
-              since: str | None = None, timeout: Duration | None = None) -> Watch:
+              since: str | None = None, timeout: Duration | None = None, on_outage: OnOutage | None = None) -> Watch:
         """Reports every change after this call or the position `since`. With `initial`, existing keys come first.
 
         If missed events are no longer stored, the watch raises Compacted. With `initial`, it lists the
-        keys again instead, and reports the differences."""
-        return Watch(self._api, key, prefix, initial, since, self._api.limit(timeout))
+        keys again instead, and reports the differences.
+
+        Here and below, another thread calls `on_outage` with the reason when an outage begins, and with None
+        when it ends."""
+        return Watch(self._api, key, prefix, initial, since, self._api.limit(timeout), Outage(on_outage))
 
     def mirror(self, prefix: Data, *, on_change: Callable[[Event], object] | None = None,
-               max_age: Duration | None = None, timeout: Duration | None = None) -> Mirror:
+               max_age: Duration | None = None, timeout: Duration | None = None,
+               on_outage: OnOutage | None = None) -> Mirror:
         """Loads the keys under `prefix`, and keeps the copy current.
 
         The mirror's thread calls `on_change` for each later change, after applying it. While the mirror's
         age exceeds `max_age`, reading it raises Unavailable."""
-        return Mirror(self._api, prefix, on_change, max_age, self._api.limit(timeout))
+        return Mirror(self._api, prefix, on_change, max_age, self._api.limit(timeout), Outage(on_outage))
 
-    def lease(self, ttl: Ttl = 15, *, timeout: Duration | None = None) -> Lease:
+    def lease(self, ttl: Ttl = 15, *, timeout: Duration | None = None, on_outage: OnOutage | None = None) -> Lease:
         """Grants a lease, and renews it until it is closed."""
-        return Lease(LeaseKeeper(self._api, ttl, timeout=self._api.limit(timeout)))
+        return Lease(LeaseKeeper(self._api, ttl, Outage(on_outage), timeout=self._api.limit(timeout)))
 
-    def lock(self, name: str, *, ttl: Ttl = 15, wait: Duration | None = None) -> Lock:
+    def lock(self, name: str, *, ttl: Ttl = 15, wait: Duration | None = None,
+             on_outage: OnOutage | None = None) -> Lock:
         """Waits for the lock, which is not reentrant. Raises LockBusy after `wait` seconds."""
-        return self.elect(name, f"{socket.gethostname()}:{os.getpid()}", ttl=ttl, wait=wait)
+        return self.elect(name, f"{socket.gethostname()}:{os.getpid()}", ttl=ttl, wait=wait, on_outage=on_outage)
 
-    def elect(self, name: str, value: Data, *, ttl: Ttl = 15, wait: Duration | None = None) -> Lock:
+    def elect(self, name: str, value: Data, *, ttl: Ttl = 15, wait: Duration | None = None,
+              on_outage: OnOutage | None = None) -> Lock:
         """Waits to become the leader. An election is a lock whose holder publishes `value`."""
-        return acquire(self._api, name, value, ttl, wait)
+        return acquire(self._api, name, value, ttl, wait, Outage(on_outage))
 
     def leader(self, name: str, *, timeout: Duration | None = None) -> Item | None:
         """The key, value and fencing token (as the revision) of the current leader or lock holder."""

@@ -7,6 +7,7 @@ from .api import Api
 from .data import Data, Item, checked_revision, decode_item, key_text, to_bytes
 from .errors import Error, NotFound, Unavailable, UnknownOutcome
 from .scope import current_scope, now
+from .slots import pause
 from .transport import Request, Response
 
 
@@ -72,7 +73,7 @@ def delete_prefix(api: Api, prefix: Data, timeout: float) -> int:
             if step["deleted"]:
                 deadline = now() + timeout
             else:
-                current_scope().sleep(0.1)
+                pause(current_scope(), 0.1)
         raise Unavailable("the prefix delete made no progress")
     except Unavailable as error:
         if not deleted:

@@ -5,10 +5,13 @@ import math
 import threading
 from contextlib import suppress
 
-from .api import FIRST_ATTEMPT_TIMEOUT, Api
+from .api import Api
+from .attempt import FIRST_ATTEMPT_TIMEOUT
 from .data import Data, Duration, Ttl, duration, ttl_seconds, wait_seconds
 from .errors import Error, NotFound, Unavailable
+from .failover import Itinerary
 from .keys import key_path
+from .outage import Outage
 from .scope import Cancelled, Scope, current_scope, now, spawn
 from .transport import Request
 
@@ -24,8 +27,10 @@ def grant(api: Api, ttl: float, near_key: Data | None, timeout: float | None) ->
 class LeaseKeeper:
     """Renews a lease until it ends. `lock_prefix` is given for the lease of a lock."""
 
-    def __init__(self, api: Api, ttl: Ttl, lock_prefix: str | None = None, timeout: float | None = None) -> None:
+    def __init__(self, api: Api, ttl: Ttl, outage: Outage, lock_prefix: str | None = None,
+                 timeout: float | None = None) -> None:
         self._api = api
+        self.outage = outage
         self._lock_prefix = lock_prefix
         self._renewed_at = now()  # when the last successful request was sent
         self._is_strict = False
@@ -36,6 +41,7 @@ class LeaseKeeper:
         self.scope = Scope()  # cancelled when the lease ends
         self.ttl = ttl_seconds(ttl)
         self.id = grant(api, self.ttl, lock_prefix, timeout)
+        outage.set(None)  # a lock's waiter may have lost an earlier lease
         api.adopt(self)
         spawn(self._keep_alive)
 
@@ -66,11 +72,12 @@ class LeaseKeeper:
                 wakeup.sleep(min(until - now(), self._deadline() - now(), LONGEST_SLEEP))
         return bool(self.end_reason())
 
-    def renew(self, scope: Scope, timeout: float | None = None) -> None:
+    def renew(self, scope: Scope, timeout: float | None = None, itinerary: Itinerary | None = None) -> None:
         # Short attempts get past a node that hangs while there is still time.
         attempt_timeout = min(max(self.ttl / 8, 0.25), FIRST_ATTEMPT_TIMEOUT)
         try:
-            response = self._api.call(Request("POST", f"/v1/leases/{self.id}"), scope, timeout, attempt_timeout)
+            request = Request("POST", f"/v1/leases/{self.id}")
+            response = self._api.call(request, scope, timeout, attempt_timeout, itinerary)
         except NotFound:
             return self.end("its lease has expired or was revoked")
         with self._mutex:
@@ -98,6 +105,7 @@ class LeaseKeeper:
 
     def _keep_alive(self) -> None:
         tried_at = retry_at = -math.inf
+        itinerary = Itinerary(self._api.router, self.outage.set)
         with suppress(Cancelled):
             while not self.end_reason():
                 # One attempt is made just before the lock or lease would be lost, despite Retry-After.
@@ -108,8 +116,11 @@ class LeaseKeeper:
                     continue
                 tried_at, retry_at = now(), -math.inf
                 try:
-                    self.renew(self.scope, last_chance - tried_at if tried_at < last_chance else self.ttl)
+                    self.renew(self.scope, last_chance - tried_at if tried_at < last_chance else self.ttl, itinerary)
+                    if not self.end_reason():
+                        self.outage.set(None)
                 except Error as error:
+                    self.outage.set(error)
                     if now() > self._renewed_at + self.ttl and not isinstance(error, Unavailable):
                         self.end(f"its renewal is refused: {error}")
                     retry_at = now() + max(error.retry_after, min(self.ttl / 8, LONGEST_SLEEP))
@@ -126,6 +137,11 @@ class Lease:
     def lost(self) -> bool:
         """True once the lease is known to have ended. Renewals continue during an outage."""
         return bool(self._keeper.end_reason())
+
+    @property
+    def outage(self) -> Error | None:
+        """Why the last renewal failed, if it did."""
+        return self._keeper.outage.error
 
     def wait_lost(self, timeout: Duration | None = None) -> bool:
         """Waits until `lost` is true or the timeout passes, and returns `lost`."""

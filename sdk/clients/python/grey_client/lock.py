@@ -7,13 +7,15 @@ from concurrent import futures
 from contextlib import closing, suppress
 
 from . import keys
-from .api import FIRST_ATTEMPT_TIMEOUT, Api
+from .api import Api
+from .attempt import FIRST_ATTEMPT_TIMEOUT
 from .data import Data, Duration, Item, Ttl, wait_seconds
 from .errors import ConditionFailed, Error, LockBusy, LockLost, Unavailable
 from .lease import LeaseKeeper
+from .outage import Outage
 from .scope import Cancelled, Scope, backoff, current_scope, now, spawn
+from .stream import Stream
 from .txn import If
-from .watch import read_connection
 
 CLEANUP_WAIT = 1.0  # after that, a failed contender leaves the queue in the background
 
@@ -33,8 +35,9 @@ def read_queue(api: Api, name: str, timeout: float | None = None) -> list[Item]:
 def wait_until_changed(api: Api, ticket: Item) -> None:
     """Polls while no watch can be opened: a waiter that misses its turn blocks the whole queue."""
     scope = current_scope()
+    stream = Stream(api, {"key": ticket.key}, True, scope)
     for pause in backoff():
-        lines = read_connection(api, {"key": ticket.key}, None, True, scope, FIRST_ATTEMPT_TIMEOUT)
+        lines = stream.read_connection(None, FIRST_ATTEMPT_TIMEOUT)
         with suppress(Error), closing(lines):
             exists = False
             for line in lines:
@@ -84,16 +87,16 @@ def wait_for_turn(api: Api, name: str, keeper: LeaseKeeper, deadline: float) -> 
     return None
 
 
-def acquire(api: Api, name: str, value: Data, ttl: Ttl, wait: Duration | None) -> Lock:
+def acquire(api: Api, name: str, value: Data, ttl: Ttl, wait: Duration | None, outage: Outage) -> Lock:
     scope = Scope(now() + wait_seconds(wait))
     with current_scope().on_cancel(scope.cancel):
-        return scope.run(lambda: contend(api, name, value, ttl, scope.deadline))
+        return scope.run(lambda: contend(api, name, value, ttl, scope.deadline, outage))
 
 
-def contend(api: Api, name: str, value: Data, ttl: Ttl, deadline: float) -> Lock:
+def contend(api: Api, name: str, value: Data, ttl: Ttl, deadline: float, outage: Outage) -> Lock:
     prefix = lock_prefix(name)
     while True:
-        keeper, ticket = LeaseKeeper(api, ttl, prefix), None
+        keeper, ticket = LeaseKeeper(api, ttl, outage, prefix), None
         try:
             with suppress(ConditionFailed):  # the lease has ended, which the queue shows
                 keys.put(api, prefix + keeper.id, value, {"lease": keeper.id}, if_revision=0)
@@ -120,6 +123,11 @@ class Lock:
     def lost(self) -> bool:
         """Becomes true a third of the TTL before the lease can expire, or when the key is deleted."""
         return bool(self._keeper.end_reason())
+
+    @property
+    def outage(self) -> Error | None:
+        """Why the last renewal failed, if it did. The lock is held until `lost` is true."""
+        return self._keeper.outage.error
 
     def check(self) -> None:
         """Raises LockLost unless the lock is held."""

@@ -13,8 +13,9 @@ from typing import Any, TypeVar, overload
 from .api import Api
 from .data import Data, Duration, Event, key_text, positive_seconds
 from .errors import AccessDenied, Error, Unavailable
+from .outage import Outage
 from .scope import Scope, now, spawn
-from .watch import TOLERANCE, Line, follow
+from .stream import TOLERANCE, Line, Stream
 
 T = TypeVar("T")
 
@@ -67,15 +68,16 @@ class Mirror(Mapping[str, bytes]):
     Once it can no longer follow the cluster, for example after close(), reading it raises an Error."""
 
     def __init__(self, api: Api, prefix: Data, on_change: Callable[[Event], object] | None,
-                 max_age: Duration | None, timeout: float) -> None:
+                 max_age: Duration | None, timeout: float, outage: Outage) -> None:
         if on_change is not None and not callable(on_change):
             raise TypeError(f"on_change must be callable, not {on_change!r}")
         self._max_age = math.inf if max_age is None else positive_seconds("max_age", max_age)
         self._state = state = State()
+        self._outage = outage
         self._iterated = threading.local()
         self._scope = Scope()
         weakref.finalize(self, self._scope.cancel).atexit = False
-        lines = follow(api, {"prefix": prefix}, None, True, self._scope, timeout, state.set_outage)
+        lines = Stream(api, {"prefix": prefix}, True, self._scope, state.set_outage).follow(None, timeout, outage)
         self._scope.open(lambda: state.load(lines))
         # A mirror with a callback is useful without a reference, so then the thread holds one.
         report = None if on_change is None else partial(self._report, on_change)
@@ -98,6 +100,11 @@ class Mirror(Mapping[str, bytes]):
         if error := self._end_reason() or self._state.outage:
             return error
         return Unavailable("the node, a shard or this process has fallen behind") if self.age > TOLERANCE else None
+
+    @property
+    def outage(self) -> Error | None:
+        """Why the mirror is disconnected or more than 6 seconds behind, if it is."""
+        return self._outage.error
 
     @property
     def denied(self) -> AccessDenied | None:

@@ -2,15 +2,15 @@
 from __future__ import annotations
 
 import ipaddress
-import select
 import socket
-import ssl
 from collections import deque
+from collections.abc import Mapping
 from concurrent import futures
 from contextlib import suppress
-from dataclasses import dataclass
-from http.client import HTTPConnection
+from dataclasses import dataclass, field
 
+from .connection import Connection
+from .health import Health
 from .scope import now, spawn
 from .settings import Endpoint
 from .tls import TlsFiles
@@ -25,47 +25,19 @@ def is_interrupt(error: BaseException, began: float, timeout: float) -> bool:
 
 @dataclass
 class Route:
-    """Where an attempt went. The address is empty until it has connected."""
+    """Where an attempt went. The address is empty until one has been chosen."""
 
     pool: Pool
     address: str = ""
-
-
-class Connection:
-    def __init__(self, route: Route, connected: socket.socket, tls: ssl.SSLContext | None) -> None:
-        endpoint = route.pool.endpoint
-        self.address = route.address
-        self.tls = tls
-        try:
-            connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            self.socket = tls.wrap_socket(connected, server_hostname=endpoint.host) if tls else connected
-        except BaseException:
-            connected.close()
-            raise
-        self.http = HTTPConnection(endpoint.host, endpoint.port)
-        self.http.auto_open = 0  # it would reconnect without TLS
-        self.http.sock = self.socket
-
-    def has_ended(self) -> bool:
-        """An idle connection is readable only if the peer has closed it."""
-        if not hasattr(select, "poll"):
-            return bool(select.select([self.socket], [], [], 0)[0])
-        poll = select.poll()
-        poll.register(self.socket, select.POLLIN)
-        return bool(poll.poll(0))
-
-    def interrupt(self) -> None:
-        with suppress(OSError):
-            # SSLSocket.shutdown() is not safe while another thread reads.
-            socket.socket.shutdown(self.socket, socket.SHUT_RDWR)
-
-    def close(self) -> None:
-        self.http.close()
+    is_fresh: bool = False  # on a connection of its own
+    failed: Mapping[str, int] = field(default_factory=dict)  # the addresses that its call tries last, by rank
+    sent_at: float = field(default_factory=now)
 
 
 class Pool:
     def __init__(self, endpoint: Endpoint, tls: TlsFiles | None) -> None:
         self.endpoint = endpoint
+        self.health = Health()
         self._tls = tls if endpoint.is_tls else None
         self._idle: deque[Connection] = deque()
         self._failed_at: dict[str, float] = {}  # for each known address; 0 if it has not failed
@@ -79,13 +51,14 @@ class Pool:
         """An idle or new connection. Records its address in `route`, even if the TLS handshake fails."""
         tls = self._tls.context() if self._tls else None
         with suppress(IndexError):
-            while (connection := self._idle.pop()).has_ended() or connection.tls is not tls:
+            while not route.is_fresh:
+                if (connection := self._idle.pop()).tls is tls and not connection.has_ended():
+                    route.address = connection.address
+                    return connection
                 connection.close()
-            route.address = connection.address
-            return connection
-        route.address, connected = self._connect(timeout)
+        connected = self._connect(route, timeout)
         connected.settimeout(timeout)
-        return Connection(route, connected, tls)
+        return Connection(self.endpoint, route.address, connected, tls)
 
     def give_back(self, connection: Connection) -> None:
         if len(self._idle) < MAX_IDLE_CONNECTIONS:
@@ -94,10 +67,16 @@ class Pool:
             connection.close()
 
     def avoid(self, address: str) -> None:
-        """Tries the address last. Behind a balancer, any idle connection may lead to the same node."""
+        """Tries the address last."""
         if address in self._failed_at:
             self._failed_at[address] = now()
-        self.close_idle()
+        if self.address_count > 1 and any(each.address == address for each in self._idle.copy()):
+            self.close_idle()
+
+    def drop(self, unless_done_since: float) -> None:
+        """Closes the idle connections. Behind a balancer, any of them may lead to a node that has failed."""
+        if self.health.claim_drop(unless_done_since):
+            self.close_idle()
 
     def close_idle(self) -> None:
         with suppress(IndexError):
@@ -108,13 +87,15 @@ class Pool:
         self._lookup = None
         self.close_idle()
 
-    def _connect(self, timeout: float) -> tuple[str, socket.socket]:
+    def _connect(self, route: Route, timeout: float) -> socket.socket:
         deadline, addresses = now() + timeout, self._addresses(timeout)
+        addresses.sort(key=lambda address: route.failed.get(address, 0))
         while True:
-            address, began = addresses.pop(0), now()
+            address = route.address = addresses.pop(0)
+            began = now()
             limit = max((deadline - began) / (2 if addresses else 1), 0.01)
             try:
-                return address, socket.create_connection((address, self.endpoint.port), limit)
+                return socket.create_connection((address, self.endpoint.port), limit)
             except OSError as error:
                 self._failed_at[address] = now()
                 if not addresses or is_interrupt(error, began, limit):

@@ -1,22 +1,19 @@
-"""One attempt of a request, on a pooled connection."""
+"""Requests, responses and failed attempts."""
 import json
 import math
 import re
-import ssl
 from collections.abc import Generator, Mapping
 from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from http.client import HTTPException, HTTPResponse
 from typing import Literal
-from urllib.parse import quote
 
-from .data import Data, Json, duration, to_bytes
+from .connection import Connection
+from .data import Data, Json
 from .errors import Error
-from .pool import Connection, Route, is_interrupt
-from .scope import Scope, now
+from .pool import Route
+from .scope import Scope
 from .settings import Endpoint
-
-TLS_REJECTION = re.compile("CERTIFICATE|UNKNOWN_CA|WRONG_VERSION")
 
 
 @dataclass(frozen=True)
@@ -29,6 +26,7 @@ class Request:
     is_write: bool = False
     is_stream: bool = False
     is_cleanup: bool = False  # it is sent even while the client closes
+    defers_verdict: bool = False  # the caller tells the itinerary whether a 2xx response has served it
     resend: Literal["in session", "freely", "never"] = "in session"  # a write that may have been applied
 
 
@@ -42,6 +40,7 @@ class Failure(Exception):
         self.status = status
         self.may_have_applied = may_have_applied
         self.retry_after = retry_after
+        self.was_abandoned = False  # the call stopped waiting before the silence counted against the endpoint
 
 
 @dataclass(frozen=True)
@@ -87,53 +86,10 @@ def refusal(response: Response) -> Failure:
         code, message, deleted = document["error"]["code"], document["error"]["message"], document.get("deleted")
     except (KeyError, TypeError, ValueError):
         code, message = "", f"{response.endpoint} responded with {status} {response.http.reason}"
+    if status < 400 and (target := response.http.getheader("Location")):
+        message += f", a redirect to {target}; the client does not follow redirects, so correct the endpoint"
     retry_after = response.http.getheader("Retry-After", "")
     # A proxy can fail after it has forwarded the request.
     may_have_applied = code in ("unknown_outcome", "internal") or (not code and status >= 500) or bool(deleted)
     return Failure(message, code, status, may_have_applied=may_have_applied,
                    retry_after=int(retry_after) if retry_after.isdecimal() else 0)
-
-
-def send(route: Route, request: Request, token: str | None, timeout: float, scope: Scope) -> Response:
-    """Returns a 2xx response, or raises Failure."""
-    sent_at, connection = now(), None
-    try:
-        connection = route.pool.take(route, timeout)
-        with scope.on_cancel(connection.interrupt):
-            http = exchange(connection, request, token, timeout)
-            is_streaming = request.is_stream and http.status == 200
-            response = Response(route, sent_at, connection, http, b"" if is_streaming else http.read())
-    except BaseException as error:
-        if connection:
-            connection.close()
-        if not isinstance(error, (OSError, HTTPException)) or is_interrupt(error, sent_at, timeout):
-            raise
-        scope.check()
-        is_rejected = isinstance(error, ssl.SSLError) and TLS_REJECTION.search(str(error))
-        raise Failure(f"{route.pool.endpoint}: {error}", "tls" if is_rejected else "",
-                      may_have_applied=bool(connection and not is_rejected)) from error
-    if is_streaming:
-        return response
-    if http.will_close or request.is_stream or http.status >= 500:
-        connection.close()
-    else:
-        route.pool.give_back(connection)
-    if http.status >= 300:
-        raise refusal(response)
-    return response
-
-
-def exchange(connection: Connection, request: Request, token: str | None, timeout: float) -> HTTPResponse:
-    # The node gives up first, so that its reason arrives.
-    query: dict[str, Data] = {**request.query, "timeout": duration(timeout * 0.8)}
-    target = request.path + "?" + "&".join(f"{name}={quote(to_bytes(query[name]), safe='')}" for name in query)
-    headers = {**request.headers, **({"Authorization": f"Bearer {token}"} if token else {})}
-    connection.socket.settimeout(timeout)
-    # A node that refuses a request may respond and close before it has read the body.
-    with suppress(ConnectionError, ssl.SSLEOFError):
-        connection.http.request(request.method, target, request.body, headers)
-    response = connection.http.getresponse()
-    if response.length is None and not response.chunked and not request.is_stream:
-        response.close()
-        raise HTTPException("the response is truncated")  # http.client accepts an incomplete header
-    return response

@@ -1,164 +1,18 @@
-"""Watches that resume after a failure without missing or repeating an event."""
+"""A stream's events as an iterator."""
 from __future__ import annotations
 
 import threading
 import weakref
 from collections import deque
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Generator
 from contextlib import closing
-from dataclasses import dataclass, replace
 
-from .api import FIRST_ATTEMPT_TIMEOUT, Api
-from .data import Data, Event, Json, decode_item, duration
-from .errors import AccessDenied, Compacted, Error, Unavailable
-from .scope import Scope, Wakeup, backoff, now, spawn
-from .transport import Request
-
-PROGRESS_INTERVAL = 2.0
-PROGRESS_SLACK = 0.2  # how much later than scheduled a progress line may be dated
-TOLERANCE = 6.0  # how long a connection may be silent, and how far its node may lag
-
-
-@dataclass(frozen=True)
-class Line:
-    events: list[Event]
-    token: str | None
-    is_synced: bool  # the initial listing is complete
-    as_of: float | None  # every change before this time has been reported
-
-
-def decode_event(document: Json) -> Event:
-    item = decode_item(document)
-    return Event(item.key, item.value, item.revision, document["type"])
-
-
-def watch_request(query: Mapping[str, Data]) -> Request:
-    return Request("GET", "/v1/watch", {**query, "progress": duration(PROGRESS_INTERVAL)}, is_stream=True)
-
-
-def can_watch(api: Api, subject: Mapping[str, Data], scope: Scope) -> bool:
-    try:
-        response = api.call(watch_request(subject), scope, FIRST_ATTEMPT_TIMEOUT)
-    except Error:
-        return False
-    with closing(response.lines(scope, TOLERANCE)) as lines:
-        return "token" in next(lines, {})
-
-
-def read_connection(api: Api, subject: Mapping[str, Data], token: str | None, initial: bool, scope: Scope,
-                    timeout: float | None = None, is_mirror: bool = False) -> Generator[Line, None, None]:
-    """The lines of one connection, until it fails. Raises if none can be opened within `timeout`."""
-    position = {"since": token} if token else {"initial": "true"} if initial else {}
-    response = api.call(watch_request({**subject, **position}), scope, timeout)
-    current_at = written_at = dated_at = now()
-    busy = 0.0  # the time that the consumer has taken since dated_at
-    with closing(response.lines(scope, TOLERANCE)) as lines:
-        for line in lines:
-            if error := line.get("error"):
-                if error["code"] == "compacted":
-                    raise Compacted(error["message"], error["code"])
-                if error["code"] == "unauthenticated":
-                    api.settings.token.reread()
-                    return  # the node is healthy, so there is no failover
-                break  # if the error is permanent, the next connection is refused with it
-            as_of = None
-            if "initial" in line or "events" not in line:
-                # After a pause or a slow callback, a line may have waited in a buffer. Its schedule dates it,
-                # and only time spent waiting for the node can make it later than that.
-                waited, dated_at, busy = now() - dated_at - busy, now(), 0.0
-                gap = waited if "initial" in line else PROGRESS_INTERVAL + min(waited, PROGRESS_SLACK)
-                written_at = min(now(), written_at + gap) if is_mirror else now()
-            if "initial" in line:
-                current_at = now()
-            elif "events" not in line:
-                if line.get("behind_ms") is not None:
-                    as_of = written_at - line["behind_ms"] / 1000
-                    current_at = max(current_at, as_of)
-                if "synced" in line:
-                    as_of = max(as_of or response.sent_at, response.sent_at)
-            events = [decode_event(event) for event in line.get("events", ())]
-            yielded_at = now()
-            yield Line(events, line.get("token"), "synced" in line, as_of if "token" in line else None)
-            busy += now() - yielded_at
-            if "events" in line:
-                continue
-            if now() - current_at > TOLERANCE:
-                # The node may be cut off. But if a shard has no quorum, all nodes lag and none opens
-                # a new watch, while this one still delivers the events of the other shards.
-                api.fail_over(response.route)
-                if can_watch(api, subject, scope):
-                    return
-                current_at = now()
-    scope.check()
-    api.fail_over(response.route)
-
-
-class KnownKeys:
-    """Reduces a repeated listing to its differences from what was already reported."""
-
-    def __init__(self) -> None:
-        self._revisions: dict[str, int] = {}
-        self._unlisted: set[str] = set()
-
-    def begin_listing(self) -> None:
-        self._unlisted = set(self._revisions)
-
-    def changes(self, line: Line) -> list[Event]:
-        events = [event for event in line.events if self._apply(event)]
-        if line.is_synced:
-            deleted = [Event(key, b"", 0, "delete") for key in sorted(self._unlisted)]
-            events += filter(self._apply, deleted)
-        return events
-
-    def _apply(self, event: Event) -> bool:
-        was_unlisted = event.key in self._unlisted
-        self._unlisted.discard(event.key)
-        if event.type != "put":
-            return self._revisions.pop(event.key, None) is not None
-        is_known = was_unlisted and self._revisions[event.key] == event.revision
-        self._revisions[event.key] = event.revision
-        return not is_known
-
-
-def follow(api: Api, subject: Mapping[str, Data], token: str | None, initial: bool, scope: Scope, start_within: float,
-           on_outage: Callable[[Error], None] | None = None) -> Generator[Line, None, None]:
-    """The lines of successive connections. A watch has started with its first line, a mirror with its listing.
-
-    A mirror passes `on_outage`. For it, a rejected token from a file is retried, since the file may be replaced."""
-    has_started, known, pauses = False, KnownKeys(), backoff()
-    deadline, is_mirror = now() + start_within, on_outage is not None
-    while True:
-        began = now()
-        timeout = None if has_started else max(deadline - began, 0.1)
-        if token is None:
-            known.begin_listing()
-        try:
-            for line in read_connection(api, subject, token, initial, scope, timeout, is_mirror):
-                token = line.token or token
-                has_started = has_started or line.is_synced or not is_mirror
-                if not has_started and not line.events and now() > deadline:
-                    break
-                yield replace(line, events=known.changes(line)) if initial else line
-            outage: Error = Unavailable("the connection has ended, or its node has fallen behind")
-        except Compacted as error:
-            if not initial:
-                raise
-            token, outage = None, error
-        except AccessDenied as error:
-            if not (is_mirror and has_started and error.status == 401 and api.settings.token.file):
-                raise
-            outage = error
-        except Unavailable as error:
-            if not has_started:
-                raise
-            outage = error
-        if on_outage:
-            on_outage(outage)
-        if not has_started and now() > deadline:
-            raise Unavailable("every connection ended or stalled before the watch had started")
-        if now() - began > TOLERANCE:
-            pauses = backoff()
-        scope.sleep(next(pauses))
+from .api import Api
+from .data import Data, Event
+from .errors import Error
+from .outage import Outage
+from .scope import Scope, Wakeup, spawn
+from .stream import PROGRESS_INTERVAL, Line, Stream
 
 
 class Feed:
@@ -211,16 +65,17 @@ class Watch:
     After an exception such as KeyboardInterrupt has interrupted a wait, the iteration can continue."""
 
     def __init__(self, api: Api, key: Data | None, prefix: Data | None, initial: bool, since: str | None,
-                 timeout: float) -> None:
+                 timeout: float, outage: Outage) -> None:
         subject = {name: value for name, value in (("key", key), ("prefix", prefix)) if value is not None}
         if len(subject) != 1:
             raise ValueError("pass either a key or a prefix")
         if since and initial:
             raise ValueError("pass either since or initial")
+        self._outage = outage
         self._taking = threading.Lock()
         self._feed = feed = Feed(since)
         weakref.finalize(self, feed.scope.cancel).atexit = False
-        lines = follow(api, subject, since, initial, feed.scope, timeout)
+        lines = Stream(api, subject, initial, feed.scope).follow(since, timeout, outage)
         feed.add(feed.scope.open(lambda: next(lines)))
         spawn(lambda: feed.run(lines))
         api.adopt(self)
@@ -236,6 +91,11 @@ class Watch:
                 return self._feed.pending[0][1]
             except IndexError:
                 return self._feed.position
+
+    @property
+    def outage(self) -> Error | None:
+        """Why the watch is disconnected or more than 6 seconds behind, if it is. It resumes automatically."""
+        return self._outage.error
 
     def next_events(self) -> list[Event]:
         """Waits for at least one event, and returns all that arrived with it. Empty once closed."""
