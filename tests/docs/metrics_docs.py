@@ -19,7 +19,7 @@ HEAD = """# Metrics reference
 
 Generated from a running node by `tests/docs/metrics_docs.py`; do not edit. [Observability](observability.md) explains
 what to alert on. `grey_resp_*` requires the Redis port and `grey_tls_*` requires TLS. Some series appear on first use.
-`grey_encryption_*` requires [encryption at rest](encryption.md).
+`grey_encryption_*` requires [encryption at rest](encryption.md), except for `grey_encryption_enabled`.
 `grey_etcd_*` is served on the [etcd port](etcd.md), not on the metrics port.
 
 | Metric | Type | Labels | Description |
