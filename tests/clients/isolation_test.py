@@ -153,6 +153,13 @@ class SlowLinks(ClientTest):
         run.proxy.is_silent = True
         self.assertEqual(upload.result(PATIENCE_S), client.get(run.name).revision)
 
+    @scenario
+    def test_an_upload_leaves_a_dead_pooled_connection(self, run):
+        client = run.connect(timeout=25)  # buffers could hide progress for 30 s
+        client.get(run.name)
+        run.proxy.freeze()  # the node still responds on new connections
+        self.assertEqual(client.put(run.name, self.VALUE[:300_000]), client.get(run.name).revision)
+
 
 class Outages(ClientTest):
     @staticmethod

@@ -235,8 +235,7 @@ func (x *exchange) roundTrip(ctx context.Context, body *upload) (*http.Response,
 		return nil, err
 	}
 	if x.isLarge() {
-		outgoing.Body, _ = body.open()
-		outgoing.GetBody = body.open
+		outgoing = body.attach(outgoing)
 	}
 	outgoing.URL.Scheme = endpoint.scheme
 	outgoing.URL.Host = net.JoinHostPort(x.route.address, endpoint.port)

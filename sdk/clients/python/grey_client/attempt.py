@@ -56,6 +56,9 @@ class Exchange:
         query: dict[str, Data] = {**self.request.query, "timeout": duration(self.timeouts.timeout * 0.8)}
         parameters = "&".join(f"{name}={quote(to_bytes(query[name]), safe='')}" for name in query)
         headers = {**self.request.headers, **({"Authorization": f"Bearer {token}"} if token else {})}
+        if self.is_large:
+            headers["Expect"] = "100-continue"  # the body does not wait for it
+        connection.is_confirmed = False
         connection.http.request(self.request.method, f"{self.request.path}?{parameters}", self.request.body, headers)
         connection.socket.setblocking(False)
         return connection
@@ -64,19 +67,22 @@ class Exchange:
         """Sends the request. False after a silence, a cancellation or the deadline.
 
         Megabytes can drain from buffers unseen, so for a while the node's responses to other requests, or to
-        probes, count as the progress of a large request."""
+        probes, count as the progress of a large request. They say nothing about this connection, so they count
+        only after 100 Continue has arrived on it."""
         quiet, accepted_at, health = 0, now(), self.route.pool.health
+        seen, is_confirmed = health.responded_at, False
         deadline = max(self.timeouts.deadline, now() + silence) if self.is_large else math.inf
         while quiet < TIMEOUT_STEPS and not scope.is_cancelled and now() < deadline:
             if connection.send_some():
                 quiet, accepted_at = 0, now()
-            began = now()
             if connection.wait(silence / TIMEOUT_STEPS):
                 if connection.receive_some():
                     return True
-            elif health.responded_at > began and now() - accepted_at + silence < self._hidden_progress(connection):
-                quiet = 0
-            elif (quiet := quiet + 1) == 2 and self.is_large:
+                if self.is_large and connection.is_confirmed and not is_confirmed:
+                    quiet, is_confirmed = 0, True
+            elif health.responded_at > seen and now() - accepted_at + silence < self._hidden_progress(connection):
+                quiet, seen = 0, health.responded_at
+            elif (quiet := quiet + 1) == 2 and is_confirmed:
                 probe()
         return not scope.is_cancelled and connection.receive_some()
 
@@ -107,7 +113,7 @@ class Exchange:
 
     def _hidden_progress(self, connection: Connection) -> float:
         """For how long buffers can hide the progress of an upload that a node would still accept."""
-        if not self.is_large:
+        if not (self.is_large and connection.is_confirmed):
             return 0
         share = min(LARGEST_WRITE_GAP / self.size, 1) if connection.wire.unsent else 1
         return min(self.size / SLOWEST_UPLOAD, LONGEST_UPLOAD * share)

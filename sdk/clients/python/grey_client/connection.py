@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import io
+import re
 import select
 import socket
 import ssl
@@ -13,6 +14,7 @@ from typing import Any
 from .settings import Endpoint
 
 CHUNK = 64 << 10
+CONTINUE = re.compile(rb"HTTP/1\.1 100\b.*?\r\n\r\n", re.DOTALL)
 WOULD_BLOCK = (BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError)
 
 
@@ -57,6 +59,7 @@ class Connection:
     def __init__(self, endpoint: Endpoint, address: str, connected: socket.socket, tls: ssl.SSLContext | None) -> None:
         self.address = address
         self.tls = tls
+        self.is_confirmed = False  # the current request has got 100 Continue
         try:
             connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             self.socket = tls.wrap_socket(connected, server_hostname=endpoint.host) if tls else connected
@@ -83,9 +86,14 @@ class Connection:
         return has_sent
 
     def receive_some(self) -> bool:
-        """On a non-blocking socket, returns whether the response has begun or the connection has ended."""
+        """On a non-blocking socket, returns whether the final response has begun or the connection has ended."""
         with suppress(*WOULD_BLOCK):  # TLS also has records without data
-            self.wire.received = self.socket.recv(CHUNK)
+            while len(self.wire.received) < CHUNK and (data := self.socket.recv(CHUNK)):
+                self.wire.received += data
+                if interim := CONTINUE.match(self.wire.received):
+                    self.is_confirmed, self.wire.received = True, self.wire.received[interim.end():]
+                if not b"HTTP/1.1 100".startswith(self.wire.received[:12]):
+                    break
             return True
         return False
 
