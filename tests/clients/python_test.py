@@ -5,11 +5,12 @@ import importlib
 import os
 import sys
 import textwrap
+import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from unittest import mock
 
-from fault_proxy import FaultProxy, refuse
+from fault_proxy import FaultProxy, refuse, respond
 from fixture import ClientTest, address, installed
 from packages import run
 from remote import PATIENCE_S
@@ -173,6 +174,29 @@ class PythonOnly(ClientTest):
         proxy = FaultProxy(self.node.api_port)
         self.addCleanup(proxy.close)
         return proxy
+
+    def test_an_upload_notices_a_probe_that_returns_at_once(self):
+        def probe(_transport, route):
+            route.pool.health.responded(0)
+
+        def respond_late(connection):
+            connection.sendall(b"HTTP/1.1 100 Continue\r\n\r\n")
+            time.sleep(3)  # longer than an attempt without progress
+            respond(200, {}, 'ETag: "7"')(connection)
+
+        proxy = self.proxy()
+        proxy.script("PUT", respond_late)
+        self.enterContext(mock.patch.object(self.grey.attempt.Transport, "_probe", probe))
+        with self.grey.Client(proxy.endpoint) as client:
+            client.put("probed", bytes(300_000))
+        self.assertEqual(len(proxy.seen), 1)
+
+    def test_outage_callbacks_continue_after_sys_exit(self):
+        outage = self.grey.outage.Outage(sys.exit)
+        with self.assertLogs("grey_client") as logs:
+            outage.set(self.grey.Unavailable("injected"))
+            outage.set(None)
+            wait_until(lambda: len(logs.records) == 2, PATIENCE_S, "both failures of the callback")
 
     def test_exceptions_from_signal_handlers(self):
         program = textwrap.dedent("""

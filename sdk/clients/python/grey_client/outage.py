@@ -35,7 +35,7 @@ class Outage:
         while True:
             try:
                 report(self._unreported[0])
-            except Exception:
+            except BaseException:  # sys.exit() would end only this thread, and with it the later callbacks
                 logging.getLogger("grey_client").exception("an on_outage callback failed")
             with self._mutex:
                 self._unreported.popleft()
