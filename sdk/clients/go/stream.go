@@ -125,7 +125,8 @@ func (s *stream) readConnection(ctx context.Context, by time.Time, deliver func(
 		next.asOf = clock.date(wire, time.Now())
 		isLagging := wire.Events == nil && time.Since(clock.currentAt) > tolerance
 		if isLagging {
-			s.outage.set(newError(ErrUnavailable, "the node or a shard has fallen behind"))
+			const reason = "the node, a shard or this process has fallen behind"
+			s.outage.set(newError(ErrUnavailable, reason))
 		} else if time.Since(next.asOf) <= tolerance {
 			s.outage.set(nil)
 		}

@@ -144,7 +144,8 @@ export class Stream {
       const events = (line.events ?? []).map((each) => new WatchEvent(decodeItem(each), each.type));
       const asOf = clock.date(line);
       const isLagging = !line.events && now() - clock.currentAt > TOLERANCE_MS;
-      if (isLagging) this.#outage?.set(new Unavailable("the node or a shard has fallen behind"));
+      if (isLagging)
+        this.#outage?.set(new Unavailable("the node, a shard or this process has fallen behind"));
       else if (now() - asOf <= TOLERANCE_MS) this.#outage?.set(undefined);
       yield { events, token, isSynced, asOf };
       clock.busyMs += now() - waitingSince;

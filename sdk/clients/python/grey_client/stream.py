@@ -127,7 +127,7 @@ class Stream:
                     break  # if the error is permanent, the next connection is refused with it
                 as_of = clock.date(line)
                 if is_lagging := "events" not in line and now() - clock.current_at > TOLERANCE:
-                    self._outage.set(Unavailable("the node or a shard has fallen behind"))
+                    self._outage.set(Unavailable("the node, a shard or this process has fallen behind"))
                 elif as_of is not None and now() - as_of <= TOLERANCE:
                     self._outage.set(None)
                 events = [decode_event(event) for event in line.get("events", ())]
