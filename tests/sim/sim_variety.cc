@@ -167,13 +167,14 @@ bool has_large_keyspace_values(uint64_t seed) {
   return has(seed, 28, 40);
 }
 
-// A single revision can exceed the smaller limit of each pair.
 bool has_quiet_keyspace_keys(uint64_t seed) {
-  return seed > 7000;
+  return seed > 7000 && seed % 3 != 0;
 }
 
+// A single revision can exceed the smaller limit of each pair.
 uint64_t largest_keyspace_history(const SimOptions& options) {
-  if (!options.varies_plugins || !has(options.seed, 29, 50)) return 0;
+  if (!options.varies_plugins) return 0;
+  if (!has(options.seed, 29, 50) && !has_quiet_keyspace_keys(options.seed)) return 0;
   const bool is_smaller = has(options.seed, 27, 40);
   if (has_large_keyspace_values(options.seed)) return is_smaller ? 16 << 10 : 128 << 10;
   return is_smaller ? 2 << 10 : 8 << 10;
@@ -288,7 +289,7 @@ std::map<std::string, std::string> service_options(const SimOptions& options, ui
   const uint64_t seed = options.seed;
   std::map<std::string, std::string> service = {
       {"session_retention", has(seed, 10, 50) ? "25s" : "180s"},
-      {"keyspace_retention", has(seed, 62, 30) ? "3s" : "1h"},
+      {"keyspace_retention", has(seed, 62, has_quiet_keyspace_keys(seed) ? 80 : 30) ? "3s" : "1h"},
       {"watch_history", has_small_history(seed) ? "96KiB" : "256MiB"},
       {"watch_retention", std::to_string(watch_retention_ms(seed)) + "ms"}};
   // Replicas must stay equal although their nodes have different limits.

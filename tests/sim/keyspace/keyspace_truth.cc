@@ -54,6 +54,7 @@ void KeyspaceTruth::check_key_index(const ModelKeys& keys, const ShardReplay& re
   if (progress.number<uint64_t>() != replay.txns().intact_since || !progress.done()) return;
   std::map<std::string, int64_t> indexed;
   for (++record; record != records.end() && record->first.starts_with(root); ++record) {
+    if (record->first == kv::erased_deletions_key(kv::user_key_in_data(root_))) continue;
     indexed[record->first.substr(root.size() + 1)] =
         kv::indexed_create_revision({record->first, record->second});
   }

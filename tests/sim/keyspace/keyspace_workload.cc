@@ -189,11 +189,13 @@ void KeyspaceWorkload::check_refusal(const ModelRequest& request,
 }
 
 void KeyspaceWorkload::send_upkeep() {
+  // A watch outlasts only the compactions that the cluster makes by itself.
+  const uint32_t compaction_percent = has_quiet_keyspace_keys(cluster_->options().seed) ? 2 : 40;
   ModelOperation operation{.verb = KvVersionedVerb::grant, .lease = leases_};
   if (leases_ == 0 || random_.chance(40)) {
     operation.number = static_cast<int64_t>(random_.between(kMinLeaseTtlMs, 3 * kMinLeaseTtlMs));
     operation.lease = ++leases_;
-  } else if (random_.chance(40) && truth_.latest() != 0) {
+  } else if (random_.chance(compaction_percent) && truth_.latest() != 0) {
     operation = {.verb = KvVersionedVerb::compact, .number = choose_revision()};
   } else {
     operation.verb = random_.chance(50) ? KvVersionedVerb::keep_alive : KvVersionedVerb::revoke;
