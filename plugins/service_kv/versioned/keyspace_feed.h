@@ -70,6 +70,7 @@ class KeyspaceFeed : public std::enable_shared_from_this<KeyspaceFeed> {
   Async<> release_when_due();
   Async<> serve_overtaken();
   Async<> skip_unchanged_history(uint64_t number);
+  void continue_overtaken(KeyspaceWatch* watch, const EventPage& page);
 
   void deliver(std::span<WatchGroup* const> groups, const Read& read, const EventPage& page);
   void note_status(const KvKeyspaceStatus& status);

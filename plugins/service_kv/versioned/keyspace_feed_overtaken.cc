@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "grey/glue/mark.h"
+#include "versioned/event_page.h"
 #include "versioned/keyspace_feed.h"
 #include "versioned/keyspace_watch.h"
 
@@ -43,6 +45,7 @@ Async<> KeyspaceFeed::skip_unchanged_history(uint64_t number) {
     Follower* follower = watch->follower();
     KvVersionedOperation operation{};
     operation.verb = kSkipUnchanged;
+    operation.flags = follower->wants_previous ? uint32_t{kKvWithItems} : 0;
     watch->keys().write_to(&operation);
     operation.number = follower->after + 1;
     operation.lease = static_cast<int64_t>(keyspace_id_);
@@ -53,8 +56,7 @@ Async<> KeyspaceFeed::skip_unchanged_history(uint64_t number) {
     if (!overtaken_.contains(number)) break;
     if (reply->code == KvCode::ok) {
       overtaken_.erase(number);
-      follower->after = std::max(follower->after, reply->results.front().revision);
-      resume(follower, true);
+      continue_overtaken(watch.get(), EventPage(*reply, true));
     } else if (reply->code == kNoKeyspace || reply->code == KvCode::starting) {
       watch->end(reply->code, reply->message);
     } else if (reply->is_from_replica() ||
@@ -64,6 +66,19 @@ Async<> KeyspaceFeed::skip_unchanged_history(uint64_t number) {
       co_await router_->calls()->sleep(kCheckRetryNs);
     }
   }
+}
+
+void KeyspaceFeed::continue_overtaken(KeyspaceWatch* watch, const EventPage& page) {
+  Follower* follower = watch->follower();
+  if (!page.keys().empty()) {
+    GREY_MARK("keyspace: a watch gets a compacted put");
+    uint64_t selected_events = 0;
+    watch->follow(page, &selected_events);
+    // A watcher that has refused the event resumes the watch itself.
+    if (!watches_.contains(follower->number) || follower->after < page.through) return;
+  }
+  follower->after = std::max(follower->after, page.through);
+  resume(follower, true);
 }
 
 }  // namespace grey::kv

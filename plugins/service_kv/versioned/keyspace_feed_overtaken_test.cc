@@ -52,6 +52,7 @@ TEST_F(OvertakenWatchTest, AWatchThatHasMissedNothingContinues) {
 
 TEST_F(OvertakenWatchTest, EveryKindOfErasedChangeEndsAWatch) {
   begin();
+  must(ops::put("unwatched", "1"));
   must(ops::put("put", "1"));
   must(ops::put("replaced", "1"));
   must(ops::erase("gone/old"));
@@ -64,6 +65,26 @@ TEST_F(OvertakenWatchTest, EveryKindOfErasedChangeEndsAWatch) {
   }
   EXPECT_EQ(resume("gone/", "gone0").end, kRevisionCompacted);
   EXPECT_EQ(resume("idle").end, std::nullopt);
+}
+
+TEST_F(OvertakenWatchTest, AWatchFromTheRevisionOfAPutGetsThatPut) {
+  begin();
+  --from;
+  compact_automatically();
+  const KeyspaceWatcher& before = resume("idle");
+  must(ops::put("idle", "2"));
+  const KeyspaceWatcher& after = resume("idle");
+  ASSERT_TRUE(world.run_until([&] { return before.lines.size() + after.lines.size() == 4; }));
+  EXPECT_EQ(before.lines, (Lines{"idle=1", "idle=2"}));
+  EXPECT_EQ(after.lines, before.lines);
+}
+
+TEST_F(OvertakenWatchTest, SeveralPutsAtTheFirstRevisionEndAWatch) {
+  begin();
+  ASSERT_EQ(run(ops::txn({}, {ops::put("x/2", "1"), ops::put("x/1", "1")})), KvCode::ok);
+  compact_automatically();
+  EXPECT_EQ(resume("x/", "x0").end, kRevisionCompacted);
+  EXPECT_EQ(resume("x/1").lines, (Lines{"x/1=1"}));
 }
 
 TEST_F(OvertakenWatchTest, AKeyThatOneRevisionCreatesAndDeletesIsNotSkipped) {
@@ -81,7 +102,7 @@ TEST_F(OvertakenWatchTest, AClientsCompactionEndsAWatchAsInEtcd) {
   EXPECT_EQ(resume("idle").compacted, compacted);
   compact_automatically();
   EXPECT_EQ(resume("idle").end, kRevisionCompacted);
-  from = compacted + 1;
+  from = compacted;
   EXPECT_EQ(resume("idle").end, std::nullopt);
 }
 

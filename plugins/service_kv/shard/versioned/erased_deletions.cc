@@ -67,7 +67,7 @@ bool ErasedDeletions::may_have(std::string_view start, std::string_view end,
     return interval.revision >= revision && start_head <= interval.last &&
            (end.empty() || interval.first < end);
   };
-  return revision <= since || std::ranges::any_of(intervals_, overlaps);
+  return revision < since || std::ranges::any_of(intervals_, overlaps);
 }
 
 std::string ErasedDeletions::encode() const {

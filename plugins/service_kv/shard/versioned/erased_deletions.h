@@ -37,7 +37,7 @@ class ErasedDeletions {
   [[nodiscard]] bool decode(std::string_view bytes);
 
   uint64_t keyspace_id = 0;
-  int64_t since = 0;  // it knows nothing about this revision and earlier ones
+  int64_t since = 0;  // it knows nothing about earlier revisions
   // The keyspace's when this was written. A client's compaction, an import or lost history raises
   // only the keyspace's, which makes this record obsolete.
   int64_t compacted = 0;

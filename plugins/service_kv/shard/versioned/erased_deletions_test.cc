@@ -21,7 +21,8 @@ TEST(ErasedDeletionsTest, AFewDeletionsAreExact) {
   EXPECT_FALSE(may_have_key(deletions, "c", 4));
   EXPECT_FALSE(deletions.may_have("c", "d", 4));
   EXPECT_TRUE(deletions.may_have("c", "", 4));
-  EXPECT_TRUE(may_have_key(deletions, "c", 3)) << "it knows nothing that old";
+  EXPECT_FALSE(may_have_key(deletions, "c", 3));
+  EXPECT_TRUE(may_have_key(deletions, "c", 2)) << "it knows nothing that old";
 }
 
 TEST(ErasedDeletionsTest, BusyDirectoriesDoNotCoverTheKeyBetweenThem) {

@@ -33,6 +33,9 @@ Async<> load_erased_deletions(KeyspaceRun* run, int64_t compacted,
 //
 // Entries are applied meanwhile, and can move a trace from a current version to an old one, and
 // from there to the erased deletions. It reads them in that order, so it misses none.
+//
+// etcd's Go client resumes a watch that has had no event at the revision of its creation, which is
+// often that of a put of the watched key. One such put is therefore reported as an event.
 class FirstChangeSearch {
  public:
   explicit FirstChangeSearch(KeyspaceRun* run)
@@ -57,7 +60,7 @@ class FirstChangeSearch {
           run_->refuse(KvCode::internal);
         }
         note(replaced_at);
-        note(run_->version_of(record.value).item.mod_revision);
+        note_version(record, are_old ? key : user_key_in_data(record.key));
       }
       span.start = page.end;
     }
@@ -82,7 +85,32 @@ class FirstChangeSearch {
     run_->refuse(kRevisionCompacted);
   }
 
+  // Adds the put at the first revision to the reply, if there is one, as kReadChanges would.
+  Async<> report_first_put() {
+    if (put_key_.empty() || first_change_ == from_) co_return;
+    std::string bytes;
+    co_await run_->get(put_engine_key_, kWholeValue, &bytes);
+    KvVersionedItem item = run_->version_of(bytes).item;
+    // It may have been replaced meanwhile.
+    if (item.mod_revision != from_) co_return run_->refuse(kRevisionCompacted);
+    item.key = run_->client_key(put_key_);
+    run_->reply.add(item);
+    run_->reply.add(KvVersionedItem{});
+  }
+
  private:
+  // The order of several puts is lost with the history, and so is the version that a put replaced.
+  void note_version(const EngineRecord& record, std::string_view key) {
+    const KvVersionedItem item = run_->version_of(record.value).item;
+    const bool wants_previous = (run_->command.first().flags & kKvWithItems) != 0;
+    if (item.mod_revision != from_ || (!put_key_.empty() && put_key_ != key) ||
+        (wants_previous && item.version != 1)) {
+      return note(item.mod_revision);
+    }
+    put_key_ = key;
+    put_engine_key_ = record.key;
+  }
+
   void note(int64_t revision) {
     if (revision >= from_) first_change_ = std::min(first_change_, revision);
   }
@@ -91,7 +119,9 @@ class FirstChangeSearch {
   const int64_t from_;
   const std::string start_;
   std::string end_;
-  int64_t first_change_ = INT64_MAX;
+  int64_t first_change_ = INT64_MAX;  // apart from the put
+  std::string put_key_;               // a user's key; empty if there is no such put
+  std::string put_engine_key_;
 };
 
 }  // namespace
@@ -124,6 +154,7 @@ Async<> skip_unchanged(KeyspaceRun* run, KvVersionedResult* result) {
   co_await search.scan_versions(true);
   co_await search.refuse_if_erased();
   if (run->is_stopped()) co_return;
+  co_await search.report_first_put();
   GREY_MARK("keyspace: a watch skips compacted history");
   result->revision = std::min(search.first_change() - 1, run->state.status.revision);
 }
