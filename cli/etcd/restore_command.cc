@@ -83,10 +83,13 @@ class KeyspaceRestore {
 
   // Revisions from 2^40 on come from the clock, as does that of a later restore of the cluster.
   // Headroom would put them ahead of it, and a keyspace that has passed the file's needs none.
-  bool has_passed_clock_revision(int64_t revision) const {
+  bool has_passed_clock_revision(int64_t revision) {
     constexpr int64_t kMinClockRevision = int64_t{1} << 40;
-    return revision >= kMinClockRevision && !keyspace_.is_null() &&
-           count_field(keyspace_, "revision") >= static_cast<uint64_t>(revision);
+    if (revision < kMinClockRevision) return false;
+    boost::json::value current = keyspace_;
+    // The restore has just created it.
+    if (current.is_null()) context_.api().retry([&] { current = find_keyspace(context_, name_); });
+    return count_field(current, "revision") >= static_cast<uint64_t>(revision);
   }
 
   // A dry run has no revision.

@@ -99,6 +99,18 @@ class ShortRevisions(RestoringTest):
         self.delete("default")
         self.assertGreater(self.create("default"), seen)
 
+    def test_the_restore_of_a_deleted_keyspace_stays_below_a_later_cluster_restore(self):
+        client = self.start_cluster(1)
+        self.back_up("first.snap")
+        self.restore("first.snap")
+        retried(lambda: client.put("a"))
+        self.back_up("second.snap")
+        self.delete("default")
+        self.cluster.greyctl("etcd", "keyspace", "restore", "default", "--input", "second.snap", "--yes")
+        seen = self.cluster.keyspace()["revision"]
+        self.restore("second.snap")
+        self.assertGreater(retried(client.revision), seen)
+
 
 class Limits(RestoringTest):
     def test_long_leases_and_large_values_survive_both_kinds_of_restore(self):

@@ -40,8 +40,11 @@ void RestoredKeyspaces::note(const backup::Item& item) {
 }
 
 std::optional<std::string> RestoredKeyspaces::changed_value(const backup::Item& item) const {
-  std::optional<KeyspaceState> state = is_forced_ ? keyspace_state_in(item) : std::nullopt;
-  if (!state || !state->is_below_short_floor(taken_ms_)) return std::nullopt;
+  // A backup can be marked a moment before its keyspaces are.
+  std::optional<KeyspaceState> state =
+      has_short_revisions() ? keyspace_state_in(item) : std::nullopt;
+  if (!state || state->has_short_floor || !state->is_below_short_floor(taken_ms_))
+    return std::nullopt;
   state->has_short_floor = true;
   std::string value;
   WireWriter writer(&value);

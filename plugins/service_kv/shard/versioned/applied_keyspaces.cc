@@ -37,6 +37,8 @@ bool compacts_automatically(KvVersionedVerb verb) {
   return verb < KvVersionedVerb::compact || verb == kTrimKeyspace || verb == kEraseStep;
 }
 
+// Before the command, which may raise the offset. A deleted keyspace keeps its revision, so one
+// with long revisions passes them on to its successor.
 void adopt_short_floor(KeyspaceRun* run, KeyspaceWriter* writer) {
   KeyspaceState& state = run->state;
   if (state.has_short_floor || !run->command.has_short_revisions() ||
@@ -54,6 +56,7 @@ Async<> run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
     require_active(run);
   }
   if (run->is_stopped()) co_return;
+  adopt_short_floor(run, writer);
   const bool was_missing = run->state.phase == KeyspacePhase::missing;
   const uint64_t history_bytes = run->state.status.history_bytes;
   const int64_t compacted = run->state.status.compacted;
@@ -76,7 +79,6 @@ Async<> run_keyspace_write(KeyspaceRun* run, KeyspaceWriter* writer) {
     co_await record_erased_deletions(run, writer, compacted);
   }
   if (run->command.limits) run->state.term_jumps = true;
-  adopt_short_floor(run, writer);
   writer->save();
 }
 

@@ -19,8 +19,7 @@ constexpr uint64_t kImportedLeaseGraceMs = 3'600'000;
 
 // The keyspace's revision is at most this plus its offset. It never falls.
 uint64_t revision_base(const KeyspaceRun& run, const ApplyContext& context) {
-  const bool is_short = run.state.has_short_floor || run.command.has_short_revisions();
-  if (!is_short || context.revision() < kLowestFloor) return context.revision();
+  if (!run.state.has_short_floor || context.revision() < kLowestFloor) return context.revision();
   return short_floor(context.entry->timestamp_ms);
 }
 
@@ -97,7 +96,7 @@ Async<> continue_deletion(KeyspaceRun* run, KeyspaceWriter* writer) {
   co_await erase_prefix(run, writer, index, &found);
   run->state.phase = found ? KeyspacePhase::deleting : KeyspacePhase::missing;
   // Unlike the shard's revision, the short floor may not have risen with each write.
-  if (run->state.has_short_floor || run->command.has_short_revisions()) {
+  if (run->state.has_short_floor) {
     raise_offset_to(static_cast<uint64_t>(run->state.status.revision) + 1, run, writer->context());
   }
   writer->touch();
