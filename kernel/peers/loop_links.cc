@@ -59,6 +59,16 @@ void LoopLinks::reset(uint32_t number) {
   if (found != outbound_.end()) found->second->reset();
 }
 
+void LoopLinks::check_instances() {
+  // A reset notifies observers, which may change the map.
+  std::vector<uint32_t> numbers;
+  for (const auto& [number, link] : outbound_) numbers.push_back(number);
+  for (const uint32_t number : numbers) {
+    const auto found = outbound_.find(number);
+    if (found != outbound_.end()) found->second->check_instance();
+  }
+}
+
 void LoopLinks::hurry(uint32_t number, uint64_t boot_nonce) {
   auto found = outbound_.find(number);
   if (found != outbound_.end() && dialling_ && !stopping_) found->second->hurry(boot_nonce);

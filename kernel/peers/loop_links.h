@@ -31,6 +31,8 @@ class LoopLinks final : private grey::Task {
   void assign(uint32_t number, const std::string& address);  // empty: forget
   void start_dialling();
   void reset(uint32_t number);
+  // Resets the links to nodes that this one no longer accepts.
+  void check_instances();
   void hurry(uint32_t number, uint64_t boot_nonce);
   // Opens another link to the node and moves over to it. Nothing is overtaken, and nothing is lost
   // as long as the former link gets rid of what it has.

@@ -89,7 +89,9 @@ void OutboundLink::reset() {
 }
 
 void OutboundLink::check_instance() {
-  if (state_ == State::up && !links_->owner().may_be(number_, info_)) reset();
+  if (state_ != State::up) return;
+  PeerLinks& owner = links_->owner();
+  if (!owner.may_be(number_, info_) || owner.refusal_of_plaintext(info_)) reset();
 }
 
 void OutboundLink::retire() {
@@ -244,9 +246,6 @@ void OutboundLink::on_ack(const Hello& hello) {
     return reject(std::string(hello.info.node_id) + " " + refusal.text);
   }
   if (hello.info.boot_nonce == 0) return on_outside(hello.info, own);
-  if (const Refusal refusal = links_->owner().refusal_of_plaintext(hello.info)) {
-    return reject(std::string(hello.info.node_id) + " " + refusal.text);
-  }
   if (const Refusal refusal =
           links_->owner().certificate_refusal(stream_.get(), number_, &hello.info)) {
     return reject(std::string(hello.info.node_id) + " " + refusal.text);
@@ -259,6 +258,10 @@ void OutboundLink::on_ack(const Hello& hello) {
   if (is_in_cluster(own) && is_in_cluster(hello.info) && hello.info.number != number_) {
     return reject("expected " + links_->owner().name_of(number_) + ", found " + hello.info.node_id +
                   " (member #" + std::to_string(hello.info.number) + ")");
+  }
+  if (const Refusal refusal = links_->owner().refusal_of_plaintext(hello.info)) {
+    links_->owner().learn_info(hello.info);  // so that the status can say why it is down
+    return reject(std::string(hello.info.node_id) + " " + refusal.text);
   }
   const bool rebooted = note_process(hello.info);
   const bool was_up = state_ == State::up;

@@ -161,6 +161,11 @@ bool PeerLinks::RoutesFace::is_relayed(uint32_t number) noexcept {
   return links && links->is_relayed(number);
 }
 
+void PeerLinks::EncryptionRuleFace::require_encryption(bool value) noexcept {
+  if (is_required.exchange(value) || !value) return;
+  owner->on_each_loop([](LoopLinks& links) { links.check_instances(); });
+}
+
 void PeerLinks::DirectoryFace::expel(const uint8_t* instance_uuid, const char* why) noexcept {
   std::array<uint8_t, 16> instance;
   std::copy_n(instance_uuid, instance.size(), instance.begin());

@@ -177,8 +177,9 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
   };
 
   struct EncryptionRuleFace final : grey::InterfaceOf<grey::PeerEncryptionRule> {
-    explicit EncryptionRuleFace(PeerLinks* links) : InterfaceOf(links) {}
-    void require_encryption(bool value) noexcept override { is_required = value; }
+    explicit EncryptionRuleFace(PeerLinks* links) : InterfaceOf(links), owner(links) {}
+    void require_encryption(bool value) noexcept override;
+    PeerLinks* const owner;
     std::atomic<bool> is_required{false};
   };
 

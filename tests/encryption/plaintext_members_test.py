@@ -6,7 +6,7 @@ import shutil
 from encrypted_cluster import EncryptionTest, contents, metric
 
 from access_fixture import PATIENCE_S  # isort: skip
-from harness import Ports, main, wait_until  # isort: skip
+from harness import Ports, Unanswered, main, wait_until  # isort: skip
 
 SECRET = "a confidential value"
 REQUIRE = ("cluster", "set", "require_encryption=true")
@@ -22,6 +22,12 @@ class PlaintextMembers(EncryptionTest):
 
     def problems(self):
         return " ".join(self.cluster.administer("GET", "/v1/cluster/status")["problems"])
+
+    def is_writable(self):
+        try:
+            return self.cluster.nodes[0].call(None, "GET", "/readyz").status == 200
+        except Unanswered:
+            return False
 
     def assert_has_no_data(self, node):
         self.assertEqual([name for name, data in contents(node) if SECRET.encode() in data], [])
@@ -60,7 +66,14 @@ class PlaintextMembers(EncryptionTest):
         cluster.set_provider(last)
         last.start()
         wait_until(lambda: "require_encryption" in last.log(), PATIENCE_S, "the refusal of the old image", 0.1)
-        cluster.write(SECRET)
+        wait_until(lambda: "encryption at rest is off" in self.problems(), PATIENCE_S, "the status problem", 0.1)
+        for _ in range(2):
+            for node in cluster.nodes[:2]:
+                node.kill()
+            for node in cluster.nodes[:2]:
+                node.start()
+            wait_until(self.is_writable, PATIENCE_S, "a quorum", 0.1)
+            cluster.write(SECRET)
         self.assert_has_no_data(last)
 
         last.kill()

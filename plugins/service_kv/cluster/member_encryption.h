@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -36,16 +37,24 @@ std::string why_not_require_encryption(const ControlState& state, const MemberEn
 
 // Applies require_encryption to the peer links, which covers a member that returns with an older,
 // unencrypted data directory. Admission covers new members. It also exports this node's state.
-class EncryptionRule final : public Component {
+//
+// Links open before the control state is loaded, and after a crash that state can be older than the
+// setting. A file therefore remembers the setting, and the control revision at which it was seen.
+class EncryptionRule final : public JobComponent {
  public:
   explicit EncryptionRule(Host* host);
 
   void set_topology(const std::shared_ptr<const Topology>& topology) override;
-  void stop(Stopped stopped) override { stopped(); }
 
  private:
+  void apply() const;
+  Async<> store();
+
   Host* const host_;
   const Ref<Instrument> enabled_;
+  std::optional<uint64_t> required_since_;  // a control revision
+  std::optional<uint64_t> stored_;
+  bool is_storing_ = false;
 };
 
 }  // namespace grey::kv

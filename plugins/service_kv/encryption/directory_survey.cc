@@ -35,6 +35,7 @@ constexpr std::string_view kNodeFiles[] = {"FORMAT",
                                            "service_kv/last-backup",
                                            "service_kv/members",
                                            "service_kv/removed",
+                                           "service_kv/require-encryption",
                                            "service_kv/restored",
                                            "service_kv/verify-progress"};
 constexpr std::string_view kReplicaMarkPaths[] = {"service_kv/corrupt-", "service_kv/differs-",

@@ -21,7 +21,7 @@ class PeerEncryptionRule : public Object {
   static constexpr char kInterfaceId[] = "grey.host.peer_encryption_rule/1";
 
   // While it is required, a member that does not report kPeerEncryptionOn gets no new link, in
-  // either direction. Existing links stay. Any thread may call it.
+  // either direction, and this node closes those on which it sends to it. Any thread may call it.
   virtual void require_encryption(bool is_required) noexcept = 0;
 
  protected:
