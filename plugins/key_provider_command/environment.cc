@@ -33,22 +33,37 @@ std::string separate_home(const EnvironmentSources& sources) {
 }
 
 // Such as .vault-token or .aws. Vault creates .cache at each run, and needs nothing in it.
-bool is_operators_file(const fs::directory_entry& entry) {
-  const std::string name = entry.path().filename();
-  if (name.starts_with('.')) return name != ".cache";
-  constexpr std::string_view kOfGreyd[] = {"FORMAT", "LOCK", "identity", "keyring", "reserve"};
-  std::error_code error;
-  return entry.is_regular_file(error) &&
-         std::ranges::none_of(kOfGreyd, [&](auto prefix) { return name.starts_with(prefix); });
+bool is_operators_entry(const fs::directory_entry& entry, const EnvironmentSources& sources) {
+  constexpr std::string_view kOfGreyd[] = {
+      ".cache",          "FORMAT",       "LOCK",      "api_etcd",   "identity",   "keyring",
+      "keyring.changes", "keyring.copy", "lmdb",      "lost+found", "quarantine", "raft",
+      "reserve",         "rocksdb",      "service_kv"};
+  fs::path name = entry.path().filename();
+  if (name.extension() == ".tmp" || name.extension() == ".new") name = name.stem();
+  return std::ranges::count(kOfGreyd, name.string()) == 0 &&
+         !is_within(sources.data_dir, entry.path());
 }
 
-bool has_operators_files(const std::string& directory) {
+std::vector<fs::directory_entry> operators_entries(const std::string& directory,
+                                                   const EnvironmentSources& sources) {
+  std::vector<fs::directory_entry> entries;
   std::error_code error;
   for (fs::directory_iterator entry(directory, error), end; !error && entry != end;
        entry.increment(error)) {
-    if (is_operators_file(*entry)) return true;
+    if (is_operators_entry(*entry, sources)) entries.push_back(*entry);
   }
-  return false;
+  return entries;
+}
+
+// A visible directory may also be a plugin's, so it counts only while the separate home is unused.
+bool is_home_in_use(const std::string& home, const EnvironmentSources& sources) {
+  const std::vector<fs::directory_entry> entries = operators_entries(home, sources);
+  const auto is_certain = [](const fs::directory_entry& entry) {
+    std::error_code error;
+    return entry.path().filename().string().starts_with('.') || entry.is_regular_file(error);
+  };
+  return std::ranges::any_of(entries, is_certain) ||
+         (!entries.empty() && operators_entries(separate_home(sources), sources).empty());
 }
 
 }  // namespace
@@ -77,7 +92,7 @@ Variables inherited_environment(const EnvironmentSources& sources) {
   variables.erase("NOTIFY_SOCKET");  // systemd would take the child's status reports for greyd's
   std::string& home = variables["HOME"];
   if (home.empty()) home = sources.user_home;
-  if (home.empty() || (is_on_data_disk(home, sources) && !has_operators_files(home))) {
+  if (home.empty() || (is_on_data_disk(home, sources) && !is_home_in_use(home, sources))) {
     home = separate_home(sources);
   }
   return variables;

@@ -81,7 +81,7 @@ TEST_F(CommandEnvironmentTest, AHomeThatIsInUseIsKeptUnlessThereIsAnEnvironmentF
   sources_.former_home = data_;
   for (const std::string& data_dir : {data_, data_ + "/data"}) {
     sources_.data_dir = data_dir;
-    for (const char* name : {"/.vault-token", "/token"}) {
+    for (const char* name : {"/.vault-token", "/token", "/identity.txt"}) {
       create(data_ + name);
       EXPECT_EQ(home(), data_);
       EXPECT_EQ(minimal_environment(sources_).at("HOME"), sources_.service_home);
@@ -89,6 +89,15 @@ TEST_F(CommandEnvironmentTest, AHomeThatIsInUseIsKeptUnlessThereIsAnEnvironmentF
       EXPECT_EQ(home(), sources_.service_home);
     }
   }
+}
+
+TEST_F(CommandEnvironmentTest, ADirectoryKeepsTheHomeOnlyWhileTheSeparateOneIsUnused) {
+  sources_.service_home = top_ + "/home";
+  std::filesystem::create_directory(sources_.service_home);
+  std::filesystem::create_directory(data_ + "/secrets");
+  EXPECT_EQ(home(), data_);
+  create(sources_.service_home + "/.vault-token");
+  EXPECT_EQ(home(), sources_.service_home);
 }
 
 TEST_F(CommandEnvironmentTest, TheMinimalEnvironmentIgnoresTheCaller) {
