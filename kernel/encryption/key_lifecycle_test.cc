@@ -92,8 +92,11 @@ TEST_F(KeyManagerTest, AFailedDestructionCanBeFollowedByAnyOtherChange) {
         SCOPED_TRACE(::testing::Message() << first << " " << second << " " << rotates);
         start_with_keys(2);
         EXPECT_NE(destroy(first), "");
+        // A destruction that one copy has is finished without the journal.
+        const bool only_finishes = !rotates && operations() == "destroy ";
         EXPECT_EQ(rotates ? rotate("ba", second).ok() : destroy(second).empty(),
-                  second == kStepsPerChange);
+                  second >= (only_finishes ? 2 * kStepsPerWrite : kStepsPerChange));
+        EXPECT_NE(operations(), "destroy destroy ");
         expect_healthy_start("ba");
       }
     }
@@ -112,6 +115,7 @@ TEST_F(KeyManagerTest, ALongerButOlderCopyDoesNotBringKeysBack) {
     EXPECT_TRUE(use_keys());
     expect_healthy_start("a");
     EXPECT_EQ(state().data_keys, 1U);
+    EXPECT_EQ(dir_.read("keyring.generation-3"), outdated);
   }
 }
 

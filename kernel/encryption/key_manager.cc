@@ -4,6 +4,7 @@
 #include <cinttypes>
 #include <cstdio>
 #include <ctime>
+#include <iterator>
 #include <utility>
 
 #include "daemon/data_dir.h"
@@ -120,6 +121,7 @@ KeyError KeyManager::load() {
   stored_ = read_stored_ring(parts_.data_dir, masters_);
   if (stored_.error || !stored_.encrypted) return stored_.error;
   ring_ = stored_.newest.ring;
+  ring_bytes_ = stored_.newest.bytes;
   stored_fingerprint_ = ring_.master_fingerprint;
   for (size_t i = 0; i < ring_.ids.size(); ++i) keys_.add(ring_.ids[i], ring_.keys[i]);
   // A key that only one of two intact copies has must wait for heal().
@@ -190,13 +192,27 @@ std::string KeyManager::heal() {
   if (!copy.problem.empty()) {
     log(grey::LogLevel::warning, parts_.data_dir + "/" + copy.name + " " + copy.problem +
                                      "; restoring it from " + stored_.newest.name);
-    std::string error =
-        parts_.write(parts_.data_dir, copy.name, stored_.newest.bytes, kKeyRingMode);
+    std::string error = keep_saved_ring(copy);
+    if (error.empty()) {
+      error = parts_.write(parts_.data_dir, copy.name, stored_.newest.bytes, kKeyRingMode);
+    }
     if (!error.empty()) return error;
     copy.problem.clear();
     activate(ring_);
   }
   return mark_format();
+}
+
+// An interrupted change leaves the other copy one generation behind. An older one was probably put
+// back by an operator, and may be the last copy of a destroyed key.
+std::string KeyManager::keep_saved_ring(const RingCopy& copy) {
+  const auto is_held = [this](uint64_t id) { return ring_.contains(id); };
+  if (copy.ring.generation + 1 >= ring_.generation || std::ranges::all_of(copy.ring.ids, is_held)) {
+    return {};
+  }
+  const std::string name = kKeyRingName + (".generation-" + std::to_string(copy.ring.generation));
+  log(grey::LogLevel::warning, copy.name + " has destroyed data keys; keeping it as " + name);
+  return parts_.write(parts_.data_dir, name, copy.bytes, kKeyRingMode);
 }
 
 std::string KeyManager::create() {
@@ -261,6 +277,7 @@ std::string KeyManager::store(const KeyRing& next, const SecretKey& master, cons
   journal_.end(has_taken_effect);
   if (has_taken_effect) {
     if (&next != &ring_) ring_ = next;
+    ring_bytes_ = bytes;
     stored_fingerprint_ = next.master_fingerprint;
   }
   if (error.empty()) error = parts_.write(parts_.data_dir, kKeyRingCopyName, bytes, kKeyRingMode);
@@ -295,6 +312,14 @@ std::string KeyManager::destroy_keys(std::span<const uint64_t> ids) {
     return "a rotation is unfinished; run greyctl encryption rotate";
   }
   std::string error;
+  const auto is_held = [this](uint64_t id) { return ring_.contains(id); };
+  if (!std::ranges::all_of(ids, is_held)) {
+    error = finish_destruction(ids);
+    if (!error.empty() || std::ranges::none_of(ids, is_held)) return error;
+  }
+  std::vector<uint64_t> remaining;
+  std::ranges::copy_if(ids, std::back_inserter(remaining), is_held);
+  ids = remaining;
   if (!fetch_masters(&error).ok()) return error;
   const std::vector<SecretKey> masters = std::exchange(masters_, {});
   const auto master = std::ranges::find(masters, stored_fingerprint_, &SecretKey::fingerprint);
@@ -317,12 +342,25 @@ std::string KeyManager::remove_keys(std::span<const uint64_t> ids, const SecretK
   description += ", master key " + fingerprint_text(stored_fingerprint_);
   std::string error = store(next, master, "destroy", description);
   if (!error.empty()) return error;
+  forget_keys(ids);
+  log(grey::LogLevel::info, description);
+  return {};
+}
+
+// The journal already has the change, so this writes no new generation.
+std::string KeyManager::finish_destruction(std::span<const uint64_t> ids) {
+  std::string error = parts_.write(parts_.data_dir, kKeyRingName, ring_bytes_, kKeyRingMode);
+  if (error.empty())
+    error = parts_.write(parts_.data_dir, kKeyRingCopyName, ring_bytes_, kKeyRingMode);
+  if (error.empty()) forget_keys(ids);
+  return error;
+}
+
+void KeyManager::forget_keys(std::span<const uint64_t> ids) {
   for (const uint64_t id : ids) {
     if (!ring_.contains(id)) keys_.erase(id);
   }
   activate(ring_);
-  log(grey::LogLevel::info, description);
-  return {};
 }
 
 void KeyManager::activate(const KeyRing& ring) {
@@ -337,8 +375,9 @@ void KeyManager::activate(const KeyRing& ring) {
 std::string KeyManager::missing_key_problem() const {
   if (!keys_.missed_a_key()) return {};
   return parts_.data_dir +
-         " has data under a data key that is not in its key ring: restore the node's latest "
-         "keyring and keyring.copy, or move away files that came from another node";
+         " has data under a data key that is not in its key ring: restore the keyring that "
+         "belongs to these files, as both keyring and keyring.copy, or move away files that are "
+         "outdated or came from another node";
 }
 
 grey::KeyState KeyManager::current_state() {

@@ -89,6 +89,10 @@ class KeyManager {
   std::string next_generation_problem();
   std::string write_next_generation(const char* cause);
   std::string remove_keys(std::span<const uint64_t> ids, const SecretKey& master);
+  // After a destruction that has reached only one copy.
+  std::string finish_destruction(std::span<const uint64_t> ids);
+  void forget_keys(std::span<const uint64_t> ids);
+  std::string keep_saved_ring(const RingCopy& copy);
   // Writes the journal and both copies. `next` becomes `ring_` once one copy has it.
   std::string store(const KeyRing& next, const SecretKey& master, const char* operation,
                     const std::string& description);
@@ -104,7 +108,8 @@ class KeyManager {
 
   std::vector<SecretKey> masters_;  // a running node erases them after each use
   bool is_first_key_confirmed_ = false;
-  KeyRing ring_;  // includes the keys of failed rotations, which one copy may have
+  KeyRing ring_;            // includes the keys of failed rotations, which one copy may have
+  std::string ring_bytes_;  // of the newest copy
   uint64_t stored_fingerprint_ = 0;  // of the newest copy's master key
 
   std::atomic<std::chrono::nanoseconds> fetch_time_{std::chrono::nanoseconds::zero()};
