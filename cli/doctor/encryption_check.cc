@@ -53,7 +53,9 @@ void add_unencrypted_files(const boost::json::array& nodes, CheckResult* result)
       .command = kEncryptionStatusCommand};
   Finding unknown_files{.id = "encryption.unknown_files",
                         .cause = "The data directory has unknown files that may be plaintext",
-                        .remedy = "Delete them or move them away. They also keep old data keys.",
+                        .remedy =
+                            "Move them out of it, after checking that greyd and its key provider "
+                            "do not read them. They also keep old data keys.",
                         .command = kEncryptionStatusCommand};
   Finding old_keys{.id = "encryption.old_keys",
                    .severity = Severity::advice,

@@ -65,7 +65,7 @@ std::string Quarantine::move(const std::string& path) {
     // The next start would make a folder here, on another disk than the operator wants.
     return from +
            " is a symbolic link: move its target away manually and leave an empty directory in its "
-           "place";
+           "place. If the node is encrypted, copy keyring beside it";
   }
   std::string error;
   const std::string to = place_for(path, &error);
@@ -73,7 +73,8 @@ std::string Quarantine::move(const std::string& path) {
   if (::rename(from.c_str(), to.c_str()) != 0) {
     return "cannot move " + from + " to " + to + ": " + std::strerror(errno) +
            (errno == EXDEV || errno == EBUSY
-                ? "; it is a separate file system: move its contents away manually and keep them"
+                ? "; it is a separate file system: move its contents away manually and keep them, "
+                  "with a copy of keyring if the node is encrypted"
                 : "");
   }
   note("moved here: " + path);

@@ -23,6 +23,7 @@
 #include "cluster/usage_estimator.h"
 #include "cluster/wiped_members.h"
 #include "diagnostics/diagnostics.h"
+#include "encryption/complete_replicas.h"
 #include "encryption/encryption_admin.h"
 #include "encryption/export_reader.h"
 #include "encryption/key_audit.h"
@@ -287,9 +288,11 @@ void KvPlugin::make_access_components() {
 void KvPlugin::make_encryption_components(RuleStore* rules) {
   Components& parts = *components_;
   auto* audit = parts.add<KeyAudit>(host(), gateway_.access()->audit);
-  const NodeEncryption::Hooks hooks{.rewrite_rules = [rules] { return rules->rewrite(); },
-                                    .await_rules = [rules] { return rules->saved(); },
-                                    .audit_keys = [audit] { return audit->catch_up(); }};
+  const NodeEncryption::Hooks hooks{
+      .rewrite_rules = [rules] { return rules->rewrite(); },
+      .await_rules = [rules] { return rules->saved(); },
+      .audit_keys = [audit] { return audit->catch_up(); },
+      .check_replicas = [this] { return has_complete_replicas(gatherer_); }};
   auto* own = parts.add<NodeEncryption>(host(), hooks);
   parts.add<EncryptionAdmin>(host()->loop(0), rpc_.get(), gatherer_, own)
       ->add_actions(actions_);

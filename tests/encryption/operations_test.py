@@ -121,6 +121,44 @@ class Operations(EncryptionTest):
         image.rename(data)
         self.assertIn("data key", node.greyctl(None, "fsck", succeeds=False).stderr)
 
+    def test_a_start_without_the_engines_disk_destroys_no_key(self):
+        cluster = self.create(2)
+        cluster.replace.update({"replication_factor: 3": "replication_factor: 1", "write_quorum: 2": "write_quorum: 1",
+                                "read_quorum: 2": "read_quorum: 1"})
+        for node in cluster.nodes:
+            node.write_config()
+        cluster.start().wait_healthy()
+        cluster.greyctl("cluster", "finalize")
+        cluster.write()
+        cluster.restart(*cluster.nodes)
+        cluster.greyctl("encryption", "rotate")
+        node = cluster.nodes[1]
+
+        def is_old_key_only_in_tables():
+            for number in range(20):
+                cluster.put(f"large/{number}", "x" * 200_000)
+            return "rocksdb" in cluster.reported("old_keys_reason")[1] and not any(first in each.read_bytes()[:4096]
+                                                                                  for each in segments())
+
+        def segments():
+            return Path(node.data_dir, "raft").glob("lane-*/segment-*")
+
+        first = Path(node.data_dir, "keyring").read_bytes()[24:32]
+        wait_until(is_old_key_only_in_tables, PATIENCE_S, "the truncation of the log", 0.1)
+        self.assertEqual(node.stop(), 0)
+        engine = Path(node.data_dir, "rocksdb")
+        disk = engine.rename(Path(cluster.directory, "disk"))
+        engine.mkdir()
+        for _ in range(2):
+            node.start()
+            wait_until(lambda: "incomplete" in cluster.reported("old_keys_reason")[1], PATIENCE_S, "the reason", 0.1)
+            self.assertEqual(cluster.reported("data_keys")[1], 2)
+            self.assertEqual(node.stop(), 0)
+        shutil.rmtree(engine)
+        disk.rename(engine)
+        cluster.restart(node)
+        self.assertEqual(cluster.lost_writes(), [])
+
     def test_a_running_node_survives_a_lost_key(self):
         cluster = self.start(1)
         before = cluster.reported("data_key")

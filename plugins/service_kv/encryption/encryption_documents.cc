@@ -38,7 +38,7 @@ std::string leftover_files_text(const NodeEncryptionState& state) {
   for (const std::string& path : state.unknown_files) paths += (paths.empty() ? "" : ", ") + path;
   return text + (text.empty() ? "" : "; ") +
          "the data directory has unknown files that may be plaintext (" + paths +
-         "); delete them or move them away";
+         "); move them out of it, after checking that greyd and its key provider do not read them";
 }
 
 json::object encryption_status_of(const NodeEntries& nodes) {

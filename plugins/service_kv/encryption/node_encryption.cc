@@ -127,6 +127,9 @@ Async<NodeEncryptionState> NodeEncryption::run_round() {
   }
   const uint64_t oldest_pending_key = keys_->active_key();
   const bool destroys_keys = lifecycle_ && destroys_keys_;
+  // Files that are out of sight, such as those of an unmounted disk, may be a shard's last copy.
+  bool has_all_replicas = false;
+  if (lifecycle_) has_all_replicas = co_await hooks_.check_replicas();
   if (destroys_keys) co_await hooks_.await_rules();
   const uint64_t requested = rewrites_requested_;
   const bool starts_rewrite = requested != rewrites_started_;
@@ -134,8 +137,12 @@ Async<NodeEncryptionState> NodeEncryption::run_round() {
   const bool refresh = callers_ != 0;  // metrics must not call a key service
   const auto work = [&] {
     state = measure(starts_rewrite, &rules);
-    if (destroys_keys) {
+    if (destroys_keys && has_all_replicas) {
       destroy_unused_keys(oldest_pending_key, &state);
+    } else if (state.keys.data_keys > 1 && !has_all_replicas) {
+      state.old_keys_reason =
+          "a replica on this node is incomplete, and its missing files may need them; see greyctl "
+          "cluster status";
     } else if (state.keys.data_keys > 1) {
       state.old_keys_reason =
           "their destruction needs feature level 6; run greyctl cluster finalize";

@@ -17,11 +17,12 @@ namespace grey::kv {
 // On loop 0. The calls to the engine and the log run on a worker, one at a time.
 class NodeEncryption final : public JobComponent {
  public:
-  // Each returns false after a failure. The last two are used only if the host has KeyLifecycle.
+  // Each returns false after a failure. Only the first is used if the host lacks KeyLifecycle.
   struct Hooks {
-    std::function<Async<bool>()> rewrite_rules = {};  // saves the access rules again
-    std::function<Async<bool>()> await_rules = {};    // waits for a save in progress
-    std::function<Async<bool>()> audit_keys = {};     // records the key changes so far
+    std::function<Async<bool>()> rewrite_rules = {};   // saves the access rules again
+    std::function<Async<bool>()> await_rules = {};     // waits for a save in progress
+    std::function<Async<bool>()> audit_keys = {};      // records the key changes so far
+    std::function<Async<bool>()> check_replicas = {};  // whether all on this node are complete
   };
 
   NodeEncryption(Host* host, Hooks hooks);

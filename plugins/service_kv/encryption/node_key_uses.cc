@@ -78,7 +78,8 @@ Status NodeKeyUses::visit_other_files(DataKeyVisitor* visitor) const {
   for (int pass = 0; pass < 2; ++pass) {
     survey = survey_directory(parts_.files, *parts_.plugins);
     keep_keys_for(visitor, survey.unknown,
-                  " is unknown, and may use any key; delete it or move it away");
+                  " is unknown, and may use any key; if it is encrypted and you may need it, move "
+                  "it away with a copy of keyring");
     keep_keys_for(visitor, survey.quarantine, kIsQuarantined);
     keep_keys_for(visitor, survey.of_plugins,
                   " has files of a plugin that does not report which keys they use");

@@ -14,7 +14,8 @@ struct StrayFiles {
   std::string example;  // a path; empty if there is no stray file
 
   std::string advice() const {
-    return example + " is not part of the Raft log; delete it or move it away";
+    return example +
+           " is not part of the Raft log; delete it, or move it away with a copy of keyring";
   }
 };
 
