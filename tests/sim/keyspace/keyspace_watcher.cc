@@ -85,7 +85,8 @@ void KeyspaceWatcher::start() {
 
 void KeyspaceWatcher::step() {
   if (!stream_) return connect();
-  if (!stream_->process->alive() || (!is_settling_ && random_.chance(10))) return disconnect();
+  if (!stream_->process->alive() || (!is_settling_ && random_.chance(rewinds_often_ ? 70 : 10)))
+    return disconnect();
   if (stream_->loop) stream_->loop->enqueue([stream = stream_] { stream->visit(); });
 }
 
@@ -93,7 +94,7 @@ void KeyspaceWatcher::connect() {
   SimDaemon* daemon = cluster_->any_daemon(&random_);
   const ModelHistory& history = truth_->history();
   if (!daemon || history.empty()) return;
-  if (next_ == 0 || (!is_settling_ && random_.chance(30))) {
+  if (next_ == 0 || (!is_settling_ && random_.chance(rewinds_often_ ? 95 : 30))) {
     next_ =
         std::next(history.begin(), static_cast<ptrdiff_t>(random_.below(history.size())))->first;
   }

@@ -13,6 +13,8 @@ class KeyspaceWatcher {
  public:
   KeyspaceWatcher(SimCluster* cluster, const KeyspaceTruth* truth, ModelOperation range);
 
+  // It then keeps resuming from earlier revisions, most of which are compacted.
+  void rewind_often() { rewinds_often_ = true; }
   // Takes a step every few hundred milliseconds, until finish().
   void start();
   // From now on, it neither pauses nor leaves a node that serves it.
@@ -36,6 +38,7 @@ class KeyspaceWatcher {
   const ModelOperation range_;
   std::shared_ptr<Stream> stream_;
   int64_t next_ = 0;  // the first revision that it lacks
+  bool rewinds_often_ = false;
   bool is_settling_ = false;
   bool is_finished_ = false;
 };

@@ -36,9 +36,10 @@ KeyspaceWorkload::KeyspaceWorkload(SimCluster* cluster, ChangeObserver* observer
   watchers_.emplace_back(cluster, &truth_, ModelOperation{.key = "k", .end = "l"});
   watchers_.emplace_back(cluster, &truth_, choose_range(KvVersionedVerb::range));
   if (has_quiet_keyspace_keys(cluster->options().seed)) {
-    watchers_.emplace_back(cluster, &truth_, ModelOperation{.key = quiet_keyspace_key(0)});
-    watchers_.emplace_back(cluster, &truth_,
-                           ModelOperation{.key = quiet_keyspace_key(1), .end = "r"});
+    for (uint64_t number = 0; number < kQuietKeyspaceKeys; ++number) {
+      const ModelOperation range{.key = quiet_keyspace_key(number), .end = number == 1 ? "r" : ""};
+      watchers_.emplace_back(cluster, &truth_, range).rewind_often();
+    }
   }
   if (restores_keyspaces(cluster->options().seed)) restorer_.emplace(cluster, &truth_);
   if (!has_multistep_requests(cluster->options())) return;
@@ -95,9 +96,11 @@ std::string KeyspaceWorkload::choose_value() {
 }
 
 ModelOperation KeyspaceWorkload::choose_operation(bool may_write) {
-  if (may_write && has_quiet_keyspace_keys(cluster_->options().seed) && random_.chance(10)) {
+  if (may_write && has_quiet_keyspace_keys(cluster_->options().seed) && random_.chance(30)) {
     const std::string key = quiet_keyspace_key(random_.below(kQuietKeyspaceKeys));
-    if (random_.chance(50)) return {.verb = KvVersionedVerb::erase, .key = key};
+    const bool exists =
+        !truth_.history().empty() && truth_.history().rbegin()->second.contains(key);
+    if (exists && random_.chance(70)) return {.verb = KvVersionedVerb::erase, .key = key};
     return {.verb = KvVersionedVerb::put, .key = key, .value = choose_value()};
   }
   if (may_write && random_.chance(75)) {
