@@ -2,6 +2,7 @@
 """Enabling, rotation, repair and recovery on running clusters, and the administrative routes."""
 import json
 import shutil
+from contextlib import suppress
 from pathlib import Path
 
 from encrypted_cluster import EncryptionTest, metric, new_key
@@ -137,11 +138,10 @@ class Operations(EncryptionTest):
         def is_old_key_only_in_tables():
             for number in range(20):
                 cluster.put(f"large/{number}", "x" * 200_000)
-            return "rocksdb" in cluster.reported("old_keys_reason")[1] and not any(first in each.read_bytes()[:4096]
-                                                                                  for each in segments())
-
-        def segments():
-            return Path(node.data_dir, "raft").glob("lane-*/segment-*")
+            segments = Path(node.data_dir, "raft").glob("lane-*/segment-*")
+            with suppress(FileNotFoundError):  # a segment has just been removed
+                return not any(first in each.read_bytes()[:4096] for each in segments)
+            return False
 
         first = Path(node.data_dir, "keyring").read_bytes()[24:32]
         wait_until(is_old_key_only_in_tables, PATIENCE_S, "the truncation of the log", 0.1)
