@@ -79,7 +79,7 @@ class KeyManagerTest : public ::testing::Test {
 
   std::unique_ptr<DataDir> open_directory() {
     std::string error;
-    return DataDir::open(dir_.path(), "0.4.0", {"raft", "rocksdb"}, &error);
+    return DataDir::open(dir_.path(), "0.4.0", {"log", "engine"}, &error);
   }
 
   // The disk fails permanently after `steps`, which leaves what a crash would leave.
