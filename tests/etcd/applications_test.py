@@ -6,6 +6,7 @@ import re
 import socket
 import struct
 import subprocess
+from pathlib import Path
 
 import programs
 from etcd_fixture import PATIENCE_S, EtcdTest, Ports, Program, installed, main, retried
@@ -28,8 +29,10 @@ class Libraries(EtcdTest):
 
     def test_the_field_numbers_are_those_of_etcds_definitions(self):
         programs.go_client("concurrency")
+        # A library that is already installed is not unpacked again.
+        roots = (programs.ROOT / "go-libraries", Path("/usr/share/gocode"))
         protos = "".join(path.read_text() for pattern in ("*pb/*.proto", "health.proto")
-                         for path in (programs.ROOT / "go-libraries").rglob(pattern))
+                         for root in roots for path in root.rglob(pattern))
         defined = [set(re.findall(r"(\w+) = (\d+)", body)) for body in re.split(r"(?m)^message ", protos)]
         tables = re.findall(r"Field (k\w+)\[] = (.*?);", (programs.TREE / "plugins/api_etcd/wire/schema.h").read_text(),
                             re.S)
