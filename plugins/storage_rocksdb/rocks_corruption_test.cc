@@ -463,8 +463,9 @@ TEST_P(CorruptTable, RecoversFromTruncation) {
   expect_recovery(table_);
 }
 
+// An encrypted table survives the loss of one sector of its header, so this zeroes all of them.
 TEST_P(CorruptTable, RecoversFromAZeroedFirstSector) {
-  std::fstream(path_of(table_)) << std::string(512, '\0');
+  std::fstream(path_of(table_)) << std::string(std::max<uint64_t>(header_bytes_, 512), '\0');
   cache_->EraseUnRefEntries();
   expect_recovery(table_);
 }

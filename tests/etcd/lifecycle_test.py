@@ -236,7 +236,7 @@ class History(EtcdTest):
             self.assertEqual(client.revision(), revision)
 
         lease = source.grant(50 * 86400)
-        self.assertIn("1 lease", self.cluster.greyctl(*migrate, "--dry-run"))
+        self.assertEqual(json.loads(self.cluster.greyctl(*migrate, "--dry-run", "-o", "json"))["leases"], 1)
         source.call("lease/revoke", ID=lease)
         source.put("k" * 40_000)
         assert_refused("limits.key")
