@@ -182,7 +182,7 @@ class Health(AccessTest):
         document = complete(cluster.nodes[0], DIAGNOSTICS)
         self.assertEqual(document["settings"], {"replication_factor": 3, "write_quorum": 2, "read_quorum": 2,
                                                 "snapshot_rate": None, "concurrent_moves": 2, "split_size": 4 << 30,
-                                                "rebuild_after": 1800})
+                                                "rebuild_after": 1800, "require_encryption": False})
         for node, entry, shift_ms, min_free in zip(cluster.nodes, document["nodes"], (0, 0, HOUR_MS),
                                                    (1 << 20, 1 << 20, 2 << 20)):
             self.assertLessEqual(abs(entry["clock_offset_ms"] - shift_ms), entry["clock_error_ms"], entry)

@@ -321,7 +321,7 @@ class Completion(GreyctlTest):
         "fish": "greyctl completion fish | source; complete -C $LINE",
     }
     LINES = {"clu": "cluster", "-o json access gr": "grant grants", "cluster finalize --d": "--dry-run",
-             "cluster set re": "read_quorum= rebuild_after= replication_factor=",
+             "cluster set re": "read_quorum= rebuild_after= replication_factor= require_encryption=",
              "kv get a -o ": "json table",
              "kv get a --consistency=s": "--consistency=stale", "cluster remove-member --force ": "node-1",
              "quota delete ": "plain/", "cluster split --endpoint 127.0.0.1:1 ": "all"}

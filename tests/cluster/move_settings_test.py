@@ -10,7 +10,7 @@ from members_test import as_documented
 
 SETTINGS = "/v1/cluster/settings"
 DEFAULTS = {"replication_factor": 3, "write_quorum": 2, "read_quorum": 2, "snapshot_rate": None, "concurrent_moves": 2,
-            "split_size": 4 << 30, "rebuild_after": 1800}
+            "split_size": 4 << 30, "rebuild_after": 1800, "require_encryption": False}
 
 
 class MoveSettings(ClusterTest):

@@ -24,7 +24,7 @@ RARE_FIELDS = {"AuditEvent.suppressed", "KeyCount.next", "Keyspace.next", "Lease
                "RecoveryPlan.splits", "RenamedKeys.next", "NodeEncryption.obstacle", "NodeEncryption.key_problem",
                "NodeEncryption.pending_master_key", "NodeEncryption.key_check_pending",
                "NodeEncryption.systemd_credentials", "RecoveryGroup.unconfirmed_entries",
-               "PrefixDeleteError.next", "PrefixDeleteResult.next", "Caller.groups"}
+               "PrefixDeleteError.next", "PrefixDeleteResult.next", "Caller.groups", "RemovalPlan.warnings"}
 
 
 def session(serial):
@@ -324,7 +324,7 @@ class Responses(AccessTest):
         client.ok("transferLeadership", {"shard": "all", "from": "node-3"})
         client.ok("updateSettings", {"replication_factor": 3, "write_quorum": 2, "read_quorum": 2})
         client.ok("updateSettings", {"snapshot_rate": 1 << 26, "concurrent_moves": None, "split_size": 0,
-                                     "rebuild_after": 3600})
+                                     "rebuild_after": 3600, "require_encryption": False})
         client.ok("setQuota", {"prefix": "quota/", "bytes": 1000})
         client.ok("setQuota", {"prefix_base64": "/w==", "bytes": 1000})
         client.ok("listQuotas")

@@ -180,15 +180,15 @@ tests:
               summary: "The encryption keys are unavailable; do not restart the node"
               runbook: "docs/runbook.md#greyencryptionkeysunavailable"
 
-  - interval: 1m
+  - interval: 15s
     name: a plaintext node among encrypted ones, and a cluster without encryption
     input_series:
       - series: grey_encryption_enabled{job="mixed", instance="encrypted"}
-        values: 1x12
+        values: 1x48
       - series: grey_encryption_enabled{job="mixed", instance="plaintext"}
-        values: 0x12
+        values: 0x48
       - series: grey_encryption_enabled{job="plain", instance="other"}
-        values: 0x12
+        values: 0x48
     alert_rule_test:
       - eval_time: 11m
         alertname: GreyNodeNotEncrypted
