@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "admin/json_fields.h"
-#include "grey/glue/wire.h"
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
@@ -16,19 +16,35 @@ namespace json = boost::json;
 
 constexpr int64_t kDefaultAuditEvents = 100;
 constexpr int64_t kMaxAuditEvents = 1000;
-constexpr uint8_t kActionsBit = 1;
-constexpr uint8_t kDenialsBit = 2;
+
+struct AuditRequest {
+  uint32_t limit = 0;
+  bool wants_actions = false;
+  bool wants_denials = false;
+};
+
+constexpr auto kAuditRequestFields = [](auto& codec, Is<AuditRequest> auto& request) {
+  codec(request.limit);
+  codec.require(request.limit <= kMaxAuditEvents);
+  codec.flags(request.wants_actions, request.wants_denials);
+};
+
+constexpr auto kAuditReplyFields = [](auto& codec, Is<bool> auto& is_complete, auto& lines) {
+  codec(is_complete);
+  codec.list_to_end(lines, kPlainFields);
+};
 
 // False if the node could not read all of its files. A line that a crash has cut off is skipped.
 bool read_audit_reply(const std::string& reply, std::vector<json::object>* events) {
-  WireReader reader(view_of(reply));
-  const bool complete = reader.number<uint8_t>() != 0;
-  while (reader.remaining() != 0) {
-    json::object event = fields_of(std::string(reader.text()));
+  bool is_complete = false;
+  std::vector<std::string> lines;
+  const bool is_valid = decode_fields(view_of(reply), kAuditReplyFields, &is_complete, &lines);
+  for (const std::string& line : lines) {
+    json::object event = fields_of(line);
     const json::value* time = event.if_contains("time_ms");
     if (time && time->is_int64()) events->push_back(std::move(event));
   }
-  return complete && reader.ok();
+  return is_valid && is_complete;
 }
 
 Document merge_audit_replies(const Topology& topology,
@@ -56,20 +72,15 @@ Document merge_audit_replies(const Topology& topology,
 
 AuditQuery::AuditQuery(Loop* loop, PeerRpc* rpc, AuditLog* log) : JobComponent(loop), rpc_(rpc) {
   rpc->serve(MessageType::audit_request, [rpc, log](PeerCaller caller, ByteView body) {
-    WireReader reader(body);
-    const auto limit = reader.number<uint32_t>();
-    const auto mask = reader.number<uint8_t>();
-    if (!reader.done() || limit > kMaxAuditEvents) return false;
+    AuditRequest request;
+    if (!decode_fields(body, kAuditRequestFields, &request)) return false;
     std::vector<AuditKind> kinds;
-    if ((mask & kActionsBit) != 0) kinds.push_back(AuditKind::action);
-    if ((mask & kDenialsBit) != 0) kinds.push_back(AuditKind::denial);
-    log->read(std::move(kinds), limit,
+    if (request.wants_actions) kinds.push_back(AuditKind::action);
+    if (request.wants_denials) kinds.push_back(AuditKind::denial);
+    log->read(std::move(kinds), request.limit,
               [rpc, caller](Status status, const std::vector<std::string>& lines) {
-                std::string bytes;
-                WireWriter writer(&bytes);
-                writer.number(static_cast<uint8_t>(status.ok()));
-                for (const std::string& line : lines) writer.text(line);
-                rpc->reply(caller, MessageType::audit_reply, bytes);
+                rpc->reply(caller, MessageType::audit_reply,
+                           encode_fields(kAuditReplyFields, status.ok(), lines));
               });
     return true;
   });
@@ -87,11 +98,8 @@ Async<Document> AuditQuery::query(const action::ReadAuditLog& arguments, const A
     co_return bad_request("limit must be 1 to 1000, and kind must be action or denial");
   }
   if (!topology_ || scope_.stopping()) co_return not_serving();
-  std::string body;
-  WireWriter writer(&body);
-  writer.number(static_cast<uint32_t>(limit));
-  writer.number(static_cast<uint8_t>((kind != "denial" ? kActionsBit : 0) |
-                                     (kind != "action" ? kDenialsBit : 0)));
+  const AuditRequest request{static_cast<uint32_t>(limit), kind != "denial", kind != "action"};
+  const std::string body = encode_fields(kAuditRequestFields, request);
   const std::shared_ptr<const Topology> topology = topology_;
   std::map<uint32_t, std::string> replies;
   const auto accept = [&replies](uint32_t node, ByteView reply) {

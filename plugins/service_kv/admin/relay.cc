@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "grey/glue/wire.h"
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
@@ -11,6 +11,15 @@ namespace {
 constexpr uint64_t kMaxTimeNs = 60'000'000'000;
 // The leader responds at the deadline with the job's progress, which is better than a timeout.
 constexpr uint64_t kReplyGraceNs = 50'000'000;
+
+constexpr auto kVerbRequestFields = [](auto& codec, Is<uint64_t> auto& time_left_ns,
+                                       Is<VerbRequest> auto& request) {
+  codec(time_left_ns, request.name, request.body);
+};
+
+constexpr auto kVerbReplyFields = [](auto& codec, Is<Document> auto& document) {
+  codec(document.http_status, document.json);
+};
 
 }  // namespace
 
@@ -20,17 +29,13 @@ Document relay_interrupted(const std::string& why) {
 
 Async<std::optional<Document>> relay_verb(PeerRpc* rpc, Scope* scope, uint32_t node,
                                           const VerbRequest& request) {
-  std::string bytes = rpc_head(MessageType::verb_request);
-  WireWriter writer(&bytes);
-  writer.number(request.deadline_ns - std::min(request.deadline_ns, scope->now_ns()));
-  writer.text(request.name);
-  writer.text(request.body);
+  const uint64_t time_left_ns =
+      request.deadline_ns - std::min(request.deadline_ns, scope->now_ns());
+  const std::string bytes = rpc_head(MessageType::verb_request) +
+                            encode_fields(kVerbRequestFields, time_left_ns, request);
   Document response;
   const auto accept = [&response](uint32_t /*node*/, ByteView reply) {
-    WireReader reader(rpc_body(reply));
-    response.http_status = reader.number<uint32_t>();
-    response.json = reader.text();
-    return reader.done();
+    return decode_fields(rpc_body(reply), kVerbReplyFields, &response);
   };
   const uint64_t deadline_ns = std::max(request.deadline_ns, request.deadline_ns + kReplyGraceNs);
   const RpcOutcome outcome = co_await rpc->ask_peer(scope, node, bytes, deadline_ns, accept);
@@ -48,20 +53,14 @@ Async<std::optional<Document>> relay_verb(PeerRpc* rpc, Scope* scope, uint32_t n
 void serve_relayed_verbs(PeerRpc* rpc, Scope* scope,
                          const std::function<Async<Document>(VerbRequest)>& handler) {
   rpc->serve(MessageType::verb_request, [rpc, scope, handler](PeerCaller caller, ByteView body) {
-    WireReader reader(body);
+    uint64_t time_left_ns = 0;
     VerbRequest request;
-    request.deadline_ns = scope->now_ns() + std::min(reader.number<uint64_t>(), kMaxTimeNs);
-    request.name = reader.text();
-    request.body = reader.text();
-    if (!reader.done()) return false;
+    if (!decode_fields(body, kVerbRequestFields, &time_left_ns, &request)) return false;
+    request.deadline_ns = scope->now_ns() + std::min(time_left_ns, kMaxTimeNs);
     if (scope->stopping()) return true;
     scope->spawn(handler(std::move(request)), [rpc, caller](const Document& document) {
-      std::string bytes;
-      WireWriter writer(&bytes);
-      writer.number(document.http_status);
-      writer.text(document.json);
       // If it is lost, the client asks again, which does no harm.
-      rpc->reply(caller, MessageType::verb_reply, bytes);
+      rpc->reply(caller, MessageType::verb_reply, encode_fields(kVerbReplyFields, document));
     });
     return true;
   });

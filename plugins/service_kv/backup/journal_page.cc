@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "backup/open_txns.h"
+#include "layout/field_codec.h"
 #include "runtime/engine_pages.h"
 #include "shard/journal_records.h"
 
@@ -33,28 +34,24 @@ Status add_journal_writes(ByteView joined, SlotRange slots, backup::PartBuilder*
   return ok_status();
 }
 
-std::string encode_link_listing(const JournalTable& table, const FenceId& fence, ShardTime time) {
+// The listing of open transactions follows as `rest`.
+constexpr auto kLinkListingFields = [](auto& codec, Is<LinkListing> auto& listing, auto& rest) {
+  codec(listing.time, listing.is_point, listing.after, listing.changed);
+  codec.rest(rest);
+};
+
+LinkListing link_listing_of(const JournalTable& table, const FenceId& fence, ShardTime time) {
   const auto reader = std::ranges::find_if(
       table.readers, [&](const JournalReader& each) { return each.points.back().id == fence; });
   const bool is_point = reader != table.readers.end();
   const uint64_t after = is_point ? reader->acknowledged().revision : 0;
-  std::string bytes;
-  WireWriter writer(&bytes);
-  writer.number(time);
-  writer.number(static_cast<uint8_t>(is_point));
-  writer.number(after);
-  writer.number(static_cast<uint8_t>(table.last_change > after));
-  return bytes;
+  return {time, is_point, after, table.last_change > after};
 }
 
 }  // namespace
 
 bool take_link_listing(ByteView* bytes, LinkListing* out) {
-  WireReader reader(*bytes);
-  *out = {reader.number<uint64_t>(), reader.number<uint8_t>() != 0, reader.number<uint64_t>(),
-          reader.number<uint8_t>() != 0};
-  *bytes = reader.rest();
-  return reader.ok();
+  return decode_fields(*bytes, kLinkListingFields, out, bytes);
 }
 
 Async<ViewPage> list_for_link(Scope* scope, FencedView view, FenceId fence) {
@@ -67,7 +64,8 @@ Async<ViewPage> list_for_link(Scope* scope, FencedView view, FenceId fence) {
     if (!status.ok()) co_return unreadable_page(status);
   }
   ViewPage page = co_await list_open_txns(scope->loop(), view.view.get());
-  page.part.insert(0, encode_link_listing(table, fence, view.time));
+  const LinkListing listing = link_listing_of(table, fence, view.time);
+  page.part = encode_fields(kLinkListingFields, listing, view_of(page.part));
   co_return page;
 }
 

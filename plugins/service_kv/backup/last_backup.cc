@@ -1,7 +1,7 @@
 #include "backup/last_backup.h"
 
-#include "grey/glue/crc32c.h"
-#include "grey/glue/wire.h"
+#include "layout/checksummed.h"
+#include "layout/field_codec.h"
 #include "layout/small_file.h"
 #include "runtime/loops.h"
 
@@ -10,25 +10,22 @@ namespace {
 
 constexpr uint8_t kBackupTimeVersion = 1;
 
+constexpr auto kBackupTimeFields = [](auto& codec, Is<uint64_t> auto& unix_ms) {
+  codec.constant(kBackupTimeVersion);
+  codec(unix_ms);
+};
+
 }  // namespace
 
 std::vector<uint8_t> encode_backup_time(uint64_t unix_ms) {
-  std::vector<uint8_t> bytes;
-  VectorWriter writer(&bytes);
-  writer.number(kBackupTimeVersion);
-  writer.number(unix_ms);
-  writer.number(crc32c({bytes.data(), bytes.size()}));
-  return bytes;
+  return with_checksum(encode_fields<std::vector<uint8_t>>(kBackupTimeFields, unix_ms));
 }
 
 std::optional<uint64_t> decode_backup_time(ByteView bytes) {
-  WireReader reader(bytes);
-  const auto version = reader.number<uint8_t>();
-  const auto unix_ms = reader.number<uint64_t>();
-  const auto checksum = reader.number<uint32_t>();
-  const bool valid = reader.done() && version == kBackupTimeVersion &&
-                     checksum == crc32c({bytes.data, bytes.size - sizeof(checksum)});
-  return valid ? std::optional(unix_ms) : std::nullopt;
+  const std::optional<ByteView> body = without_checksum(bytes);
+  uint64_t unix_ms = 0;
+  if (!body || !decode_fields(*body, kBackupTimeFields, &unix_ms)) return std::nullopt;
+  return unix_ms;
 }
 
 LastBackup::LastBackup(Host* host)

@@ -1,8 +1,8 @@
 #include "backup/restored_file.h"
 
-#include "grey/glue/crc32c.h"
 #include "grey/glue/ref.h"
-#include "grey/glue/wire.h"
+#include "layout/checksummed.h"
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
@@ -12,41 +12,32 @@ constexpr char kPath[] = "service_kv/restored";
 constexpr uint8_t kRestoredVersion = 2;
 constexpr uint64_t kMostBytes = 1 << 20;
 
+constexpr auto kRestoredFileFields = [](auto& codec, Is<RestoredFile> auto& file) {
+  uint8_t version = file.revisions ? kRestoredVersion : 1;
+  codec(version, file.number);
+  if (version == kRestoredVersion) {
+    auto& revisions = codec.present(file.revisions);
+    codec(revisions.highest, revisions.taken_ms, revisions.minimum);
+  }
+  kSettingsFields(codec, file.settings);
+  kRestoredFromFields(codec, file.settings.restored);
+};
+
 }  // namespace
 
 Status decode_restored_file(ByteView bytes, RestoredFile* out) {
   if (bytes.size < 5) return make_status(StatusCode::corruption, "truncated");
-  const ByteView body{bytes.data, bytes.size - 4};
-  WireReader reader(body);
-  const auto version = reader.number<uint8_t>();
+  const uint8_t version = bytes.data[0];
   if (version == 0 || version > kRestoredVersion) {
     return make_status(StatusCode::incompatible, "written by a newer version");
   }
-  out->number = reader.number<uint32_t>();
-  if (version == kRestoredVersion) {
-    out->revisions = RestoredRevisions{reader.number<uint64_t>(), reader.number<uint64_t>(),
-                                       reader.number<uint64_t>()};
-  }
-  const bool whole = WireReader({body.data + body.size, 4}).number<uint32_t>() == crc32c(body) &&
-                     decode_settings(&reader, &out->settings) &&
-                     decode_restored(&reader, &out->settings.restored) && reader.done();
+  const std::optional<ByteView> body = without_checksum(bytes);
+  const bool whole = body && decode_fields(*body, kRestoredFileFields, out);
   return whole ? ok_status() : make_status(StatusCode::corruption, "damaged");
 }
 
 std::vector<uint8_t> encode_restored_file(const RestoredFile& restored) {
-  std::vector<uint8_t> bytes;
-  WireWriter writer(&bytes);
-  writer.number<uint8_t>(restored.revisions ? kRestoredVersion : 1);
-  writer.number(restored.number);
-  if (restored.revisions) {
-    writer.number(restored.revisions->highest);
-    writer.number(restored.revisions->taken_ms);
-    writer.number(restored.revisions->minimum);
-  }
-  encode_settings(restored.settings, &writer);
-  encode_restored(restored.settings.restored, &writer);
-  writer.number(crc32c({bytes.data(), bytes.size()}));
-  return bytes;
+  return with_checksum(encode_fields<std::vector<uint8_t>>(kRestoredFileFields, restored));
 }
 
 Status load_restored_file(Files* files, RestoredFile* out) {

@@ -2,17 +2,25 @@
 
 #include <algorithm>
 #include <tuple>
+#include <vector>
 
-#include "grey/glue/crc32c.h"
-#include "grey/glue/wire.h"
-#include "layout/message_head.h"
+#include "layout/checksummed.h"
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
 
-constexpr uint8_t kVerifyRequested = 1;
-constexpr uint8_t kVerifyRunning = 2;
-constexpr uint8_t kVerifyOwed = 4;
+// `edges` are the slots at which `equal` changes, starting from false. A checksum follows.
+constexpr auto kVerifyProgressFields = [](auto& codec, Is<VerifyProgress> auto& progress,
+                                          Is<std::vector<uint16_t>> auto& edges) {
+  codec.header(MessageType::verify_progress);
+  codec(progress.round, progress.version, progress.owner);
+  bool is_requested = progress.trigger == VerifyTrigger::request;
+  codec.flags(is_requested, progress.is_running, progress.is_owed);
+  if (is_requested) codec.derive(progress.trigger, VerifyTrigger::request);
+  codec(progress.started_ms, progress.scheduled_ms, progress.since_ms, progress.success_ms);
+  codec.list_to_end(edges, kPlainFields);
+};
 
 // A success that a wrong clock has dated in the future would hide all later ones.
 uint64_t plausible_success(uint64_t success_ms, uint64_t now_ms) {
@@ -82,49 +90,20 @@ bool VerifyProgress::is_overdue(uint64_t now_ms, uint64_t period_ms) const {
 }
 
 std::string encode_verify_progress(const VerifyProgress& progress) {
-  std::string bytes;
-  auto writer = write_message(MessageType::verify_progress, &bytes);
-  writer.number(progress.round);
-  writer.number(progress.version);
-  writer.number(progress.owner);
-  writer.number(static_cast<uint8_t>(
-      (progress.trigger == VerifyTrigger::request ? kVerifyRequested : 0) |
-      (progress.is_running ? kVerifyRunning : 0) | (progress.is_owed ? kVerifyOwed : 0)));
-  for (const uint64_t time_ms :
-       {progress.started_ms, progress.scheduled_ms, progress.since_ms, progress.success_ms}) {
-    writer.number(time_ms);
-  }
-  bool is_equal = false;
+  std::vector<uint16_t> edges;
   for (uint32_t slot = 0; slot < kSlots; ++slot) {
-    if (progress.equal.test(slot) == is_equal) continue;
-    is_equal = !is_equal;
-    writer.number(static_cast<uint16_t>(slot));
+    const bool was_equal = edges.size() % 2 != 0;
+    if (progress.equal.test(slot) != was_equal) edges.push_back(static_cast<uint16_t>(slot));
   }
-  writer.number(crc32c(view_of(bytes)));
-  return bytes;
+  return with_checksum(encode_fields(kVerifyProgressFields, progress, edges));
 }
 
 std::optional<VerifyProgress> decode_verify_progress(ByteView bytes) {
-  WireReader reader = read_message(MessageType::verify_progress, bytes);
+  const std::optional<ByteView> body = without_checksum(bytes);
   VerifyProgress progress;
-  progress.round = reader.number<uint64_t>();
-  progress.version = reader.number<uint64_t>();
-  progress.owner = reader.number<uint32_t>();
-  const auto flags = reader.number<uint8_t>();
-  if ((flags & kVerifyRequested) != 0) progress.trigger = VerifyTrigger::request;
-  progress.is_running = (flags & kVerifyRunning) != 0;
-  progress.is_owed = (flags & kVerifyOwed) != 0;
-  for (uint64_t* time_ms :
-       {&progress.started_ms, &progress.scheduled_ms, &progress.since_ms, &progress.success_ms}) {
-    *time_ms = reader.number<uint64_t>();
-  }
-  while (reader.ok() && reader.remaining() > sizeof(uint32_t)) {
-    progress.equal ^= ~std::bitset<kSlots>() << reader.number<uint16_t>();
-  }
-  const auto checksum = reader.number<uint32_t>();
-  if (!reader.done() || checksum != crc32c({bytes.data, bytes.size - sizeof(checksum)})) {
-    return std::nullopt;
-  }
+  std::vector<uint16_t> edges;
+  if (!body || !decode_fields(*body, kVerifyProgressFields, &progress, &edges)) return std::nullopt;
+  for (const uint16_t slot : edges) progress.equal ^= ~std::bitset<kSlots>() << slot;
   return progress;
 }
 

@@ -5,8 +5,7 @@
 #include <utility>
 
 #include "cluster/awaited_calls.h"
-#include "grey/glue/wire.h"
-#include "layout/message_head.h"
+#include "layout/field_codec.h"
 #include "runtime/loops.h"
 
 namespace grey::kv {
@@ -143,10 +142,10 @@ Async<bool> Departure::notify(std::vector<uint32_t> recipients, uint64_t deadlin
     std::erase_if(linked, [this](uint32_t node) { return !shared_->routers[0]->linked_to(node); });
     size_t confirmed = 0;
     const auto accept = [&confirmed](uint32_t /*node*/, ByteView reply) {
-      WireReader reader(rpc_body(reply));
-      const auto awaited_writes = reader.number<uint64_t>();
-      if (reader.done() && awaited_writes == 0) ++confirmed;
-      return reader.done();
+      uint64_t awaited_writes = 0;
+      if (!decode_fields(rpc_body(reply), kPlainFields, &awaited_writes)) return false;
+      if (awaited_writes == 0) ++confirmed;
+      return true;
     };
     co_await shared_->rpc->ask_members(&scope_, linked, rpc_head(MessageType::departure_request),
                                        deadline_ns, accept);
@@ -183,16 +182,17 @@ void Departure::listen(PeerRpc* rpc) {
 }
 
 bool Departure::on_notice(const PeerMessage& message) {
-  WireReader reader = read_message(MessageType::departure_request, message.bytes);
-  const PeerCaller caller{message.from, reader.number<uint64_t>()};
-  if (!reader.done() || !message.info) return false;
+  PeerCaller caller{message.from, 0};
+  FieldDecoder decoder(message.bytes);
+  decoder.header(MessageType::departure_request);
+  decoder(caller.id);
+  if (!decoder.done() || !message.info) return false;
   if (scope_.stopping()) return true;
   const auto stop_forwarding = [caller, nonce = message.info->boot_nonce](Router* router) {
     return router->stop_forwarding_to(caller.node, nonce);
   };
   scope_.spawn(sum_over_routers(stop_forwarding), [this, caller](uint64_t awaited_writes) {
-    std::string body;
-    WireWriter(&body).number(awaited_writes);
+    const std::string body = encode_fields(kPlainFields, awaited_writes);
     shared_->rpc->reply(caller, MessageType::departure_reply, body);
   });
   return true;

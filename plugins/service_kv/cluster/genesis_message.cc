@@ -1,6 +1,6 @@
 #include "cluster/genesis_message.h"
 
-#include <algorithm>
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
@@ -10,53 +10,41 @@ bool has_record(MessageType type) {
          type == MessageType::members_reply;
 }
 
+constexpr auto kGenesisStateFields = [](auto& codec, Is<GenesisMessage> auto& message) {
+  kSettingsFields(codec, message.settings);
+  if (codec.continues(message.settings.restored.begin_index != 0)) {
+    kRestoredFromFields(codec, message.settings.restored);
+  }
+  if (!codec.continues(message.revisions.wall_ms != 0)) return;
+  codec(message.revisions.wall_ms, message.revisions.minimum);
+  codec.require(message.revisions.minimum <= kHighestMinRevision);
+};
+
+// `record` is the encoded GenesisRecord, if the type has one.
+constexpr auto kGenesisMessageFields = [](auto& codec, Is<GenesisMessage> auto& message,
+                                          Is<ByteView> auto& record) {
+  codec.enumerator(message.type, MessageType::members_reply);
+  codec.require(message.type >= MessageType::genesis_state);
+  codec.constant(kMessageVersion);
+  if (has_record(message.type)) return codec.rest(record);
+  codec(message.cluster_id);
+  if (message.type == MessageType::genesis_state) kGenesisStateFields(codec, message);
+};
+
 }  // namespace
 
 std::vector<uint8_t> encode_genesis_message(const GenesisMessage& message) {
-  std::vector<uint8_t> out;
-  WireWriter writer(&out);
-  writer.number<uint8_t>(static_cast<uint8_t>(message.type));
-  writer.number<uint8_t>(kMessageVersion);
-  if (has_record(message.type)) {
-    const std::vector<uint8_t> record = encode_genesis_record(message.record);
-    writer.raw({record.data(), record.size()});
-    return out;
-  }
-  writer.raw({message.cluster_id.data(), message.cluster_id.size()});
-  if (message.type != MessageType::genesis_state) return out;
-  encode_settings(message.settings, &writer);
-  const RestoredFrom& restored = message.settings.restored;
-  if (restored.begin_index != 0) encode_restored(restored, &writer);
-  if (message.revisions.wall_ms != 0) {
-    writer.number(message.revisions.wall_ms);
-    writer.number(message.revisions.minimum);
-  }
-  return out;
+  std::vector<uint8_t> record;
+  if (has_record(message.type)) record = encode_genesis_record(message.record);
+  return encode_fields<std::vector<uint8_t>>(kGenesisMessageFields, message,
+                                             ByteView{record.data(), record.size()});
 }
 
 bool decode_genesis_message(ByteView bytes, GenesisMessage* out) {
-  WireReader reader(bytes);
-  out->type = static_cast<MessageType>(reader.number<uint8_t>());
-  if (reader.number<uint8_t>() != kMessageVersion) return false;
-  if (has_record(out->type)) {
-    return decode_genesis_record(reader.rest(), &out->record).ok();
-  }
-  if (out->type != MessageType::genesis_state && out->type != MessageType::genesis_accept &&
-      out->type != MessageType::genesis_commit && out->type != MessageType::members_request) {
-    return false;
-  }
-  const ByteView id = reader.raw(16);
-  if (!reader.ok()) return false;
-  std::copy_n(id.data, 16, out->cluster_id.begin());
-  if (out->type == MessageType::genesis_state) {
-    if (!decode_settings(&reader, &out->settings)) return false;
-    if (reader.remaining() != 0 && !decode_restored(&reader, &out->settings.restored)) return false;
-    if (reader.remaining() != 0) {
-      out->revisions = {reader.number<uint64_t>(), reader.number<uint64_t>()};
-      if (out->revisions.minimum > kHighestMinRevision) return false;
-    }
-  }
-  return reader.done();
+  *out = {};
+  ByteView record{};
+  return decode_fields(bytes, kGenesisMessageFields, out, &record) &&
+         (!has_record(out->type) || decode_genesis_record(record, &out->record).ok());
 }
 
 }  // namespace grey::kv

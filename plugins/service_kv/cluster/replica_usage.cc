@@ -1,39 +1,26 @@
 #include "cluster/replica_usage.h"
 
-#include "grey/glue/wire.h"
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
 
-constexpr uint64_t kUnknownUsage = UINT64_MAX;
-
-std::optional<uint64_t> read_usage_field(WireReader* reader) {
-  const auto value = reader->number<uint64_t>();
-  return value == kUnknownUsage ? std::nullopt : std::optional(value);
-}
+constexpr auto kNodeUsageFields = [](auto& codec, Is<NodeUsage> auto& usage) {
+  codec.list(usage, [](auto& entry, auto& group, Is<Usage> auto& replica) {
+    entry(group);
+    entry.optional(replica.keys);
+    entry.optional(replica.bytes);
+  });
+};
 
 }  // namespace
 
 std::string encode_usage(const NodeUsage& usage) {
-  std::string bytes;
-  WireWriter writer(&bytes);
-  writer.number(static_cast<uint32_t>(usage.size()));
-  for (const auto& [group, replica] : usage) {
-    writer.number(group);
-    writer.number(replica.keys.value_or(kUnknownUsage));
-    writer.number(replica.bytes.value_or(kUnknownUsage));
-  }
-  return bytes;
+  return encode_fields(kNodeUsageFields, usage);
 }
 
 bool decode_usage(ByteView bytes, NodeUsage* out) {
-  WireReader reader(bytes);
-  for (auto left = reader.number<uint32_t>(); left != 0 && reader.ok(); --left) {
-    Usage& replica = (*out)[reader.number<uint32_t>()];
-    replica.keys = read_usage_field(&reader);
-    replica.bytes = read_usage_field(&reader);
-  }
-  return reader.done();
+  return decode_fields(bytes, kNodeUsageFields, out);
 }
 
 }  // namespace grey::kv

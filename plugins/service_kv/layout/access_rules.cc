@@ -1,8 +1,9 @@
 #include "layout/access_rules.h"
 
 #include <algorithm>
+#include <utility>
 
-#include "grey/glue/wire.h"
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
@@ -10,111 +11,58 @@ namespace {
 constexpr uint8_t kAccessRulesVersion = 2;
 constexpr uint8_t kVersionWithoutRotation = 1;
 
-void write_names(const NameSet& names, WireWriter<>* out) {
-  out->number(static_cast<uint32_t>(names.size()));
-  for (const std::string& name : names) out->text(name);
-}
+constexpr auto kRoleFields = [](auto& codec, auto& name, Is<Role> auto& role) {
+  codec(name);
+  codec.list(role.read);
+  codec.list(role.write);
+  codec.enumerator(role.cluster, ClusterRight::write);
+  codec(role.rate);
+};
 
-NameSet read_names(WireReader* in) {
-  NameSet names;
-  for (auto left = in->number<uint32_t>(); left != 0 && in->ok(); --left) names.emplace(in->text());
-  return names;
-}
+constexpr auto kReplacedSecretFields = [](auto& codec, Is<TokenHash> auto& hash, auto& until_ms) {
+  codec(hash, until_ms);
+  codec.require(until_ms != 0);  // it would mean "never" in a Principal
+};
 
-void write_named(const auto& items, WireWriter<>* out, const auto& write_item) {
-  out->number(static_cast<uint32_t>(items.size()));
-  for (const auto& [name, item] : items) {
-    out->text(name);
-    write_item(item);
-  }
-}
+constexpr auto kGrantFields = [](auto& codec, auto& identity, Is<NameSet> auto& roles) {
+  codec(identity);
+  codec.list(roles);
+};
 
-void read_named(WireReader* in, auto* items, const auto& read_item) {
-  for (auto left = in->number<uint32_t>(); left != 0 && in->ok(); --left) {
-    read_item(&(*items)[std::string(in->text())]);
-  }
-}
-
-void read_hash(WireReader* in, TokenHash* hash) {
-  const ByteView bytes = in->raw(hash->size());
-  std::copy_n(bytes.data, bytes.size, hash->begin());
-}
-
-void write_replaced_secrets(const TokenRecord& token, WireWriter<>* out) {
-  out->number(static_cast<uint32_t>(token.replaced.size()));
-  for (const auto& [hash, until_ms] : token.replaced) {
-    out->raw({hash.data(), hash.size()});
-    out->number(until_ms);
-  }
-}
-
-void read_replaced_secrets(WireReader* in, TokenRecord* token) {
-  for (auto left = in->number<uint32_t>(); left != 0 && in->ok(); --left) {
-    TokenHash hash{};
-    read_hash(in, &hash);
-    const auto until_ms = in->number<uint64_t>();
-    if (until_ms == 0) in->spoil();  // it would mean "never" in a Principal
-    token->replaced[hash] = until_ms;
-  }
-}
+constexpr auto kAccessRulesFields = [](auto& codec, auto& version, Is<AccessRules> auto& rules) {
+  codec(version, rules.generation);
+  codec.require(version != 0 && version <= kAccessRulesVersion && rules.generation != 0);
+  codec.enumerator(rules.mode, KvAccessMode::enforced);
+  codec(rules.allow_plaintext);
+  codec.list(rules.roles, kRoleFields);
+  codec.list(rules.tokens, [version](auto& entry, auto& name, Is<TokenRecord> auto& token) {
+    entry(name, token.hash);
+    entry.list(token.roles);
+    entry(token.created_ms, token.expires_ms);
+    if (version > kVersionWithoutRotation) entry.list(token.replaced, kReplacedSecretFields);
+  });
+  codec.list(rules.grants, kGrantFields);
+};
 
 }  // namespace
 
 std::string encode_access_rules(const AccessRules& rules) {
-  std::string bytes;
-  WireWriter out(&bytes);
   const bool has_rotation = std::ranges::any_of(
       rules.tokens, [](const auto& token) { return !token.second.replaced.empty(); });
-  out.number(has_rotation ? kAccessRulesVersion : kVersionWithoutRotation);
-  out.number(rules.generation);
-  out.number(static_cast<uint8_t>(rules.mode));
-  out.number(static_cast<uint8_t>(rules.allow_plaintext));
-  write_named(rules.roles, &out, [&](const Role& role) {
-    write_names(role.read, &out);
-    write_names(role.write, &out);
-    out.number(static_cast<uint8_t>(role.cluster));
-    out.number(role.rate);
-  });
-  write_named(rules.tokens, &out, [&](const TokenRecord& token) {
-    out.raw({token.hash.data(), token.hash.size()});
-    write_names(token.roles, &out);
-    out.number(token.created_ms);
-    out.number(token.expires_ms);
-    if (has_rotation) write_replaced_secrets(token, &out);
-  });
-  write_named(rules.grants, &out, [&](const NameSet& roles) { write_names(roles, &out); });
-  return bytes;
+  const uint8_t version = has_rotation ? kAccessRulesVersion : kVersionWithoutRotation;
+  return encode_fields(kAccessRulesFields, version, rules);
 }
 
 Status decode_access_rules(ByteView bytes, AccessRules* out) {
-  WireReader in(bytes);
-  const auto version = in.number<uint8_t>();
+  uint8_t version = 0;
+  AccessRules rules;
+  const bool is_valid = decode_fields(bytes, kAccessRulesFields, &version, &rules);
   if (version > kAccessRulesVersion) {
     return make_status(StatusCode::incompatible,
                        "the access rules were written by a newer version; upgrade this node");
   }
-  *out = {};
-  out->generation = in.number<uint64_t>();
-  out->mode = static_cast<KvAccessMode>(in.number<uint8_t>());
-  out->allow_plaintext = in.number<uint8_t>() != 0;
-  read_named(&in, &out->roles, [&](Role* role) {
-    role->read = read_names(&in);
-    role->write = read_names(&in);
-    role->cluster = static_cast<ClusterRight>(in.number<uint8_t>());
-    role->rate = in.number<uint32_t>();
-    if (role->cluster > ClusterRight::write) in.spoil();
-  });
-  read_named(&in, &out->tokens, [&](TokenRecord* token) {
-    read_hash(&in, &token->hash);
-    token->roles = read_names(&in);
-    token->created_ms = in.number<uint64_t>();
-    token->expires_ms = in.number<uint64_t>();
-    if (version > kVersionWithoutRotation) read_replaced_secrets(&in, token);
-  });
-  read_named(&in, &out->grants, [&](NameSet* roles) { *roles = read_names(&in); });
-  const bool valid =
-      in.done() && version != 0 && out->generation != 0 && out->mode <= KvAccessMode::enforced;
-  return valid ? ok_status() : make_status(StatusCode::corruption, "malformed access rules");
+  *out = std::move(rules);
+  return is_valid ? ok_status() : make_status(StatusCode::corruption, "malformed access rules");
 }
 
 }  // namespace grey::kv

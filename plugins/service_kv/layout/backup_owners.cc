@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "grey/glue/wire.h"
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
@@ -19,11 +19,14 @@ struct BackupOwner {
   uint64_t since_ms = 0;
 };
 
+constexpr auto kBackupOwnerFields = [](auto& codec, Is<BackupOwner> auto& owner) {
+  codec.constant(kBackupOwnerVersion);
+  codec(owner.identity, owner.since_ms);
+};
+
 BackupOwner decode_backup_owner(std::string_view record) {
-  WireReader in(view_of(record));
-  const auto version = in.number<uint8_t>();
-  BackupOwner owner{std::string(in.text()), in.number<uint64_t>()};
-  return version == kBackupOwnerVersion && in.done() ? owner : BackupOwner{};
+  BackupOwner owner;
+  return decode_fields(view_of(record), kBackupOwnerFields, &owner) ? owner : BackupOwner{};
 }
 
 void evict_backup_owner(ControlState* state) {
@@ -51,12 +54,8 @@ std::string backup_owner_of(const ControlState& state, const std::string& name) 
 
 void set_backup_owner(const std::string& name, const std::string& identity, uint64_t now_ms,
                       ControlState* state) {
-  std::string record;
-  WireWriter out(&record);
-  out.number(kBackupOwnerVersion);
-  out.text(identity);
-  out.number(now_ms);
-  state->others[kBackupOwnerPrefix + name] = std::move(record);
+  state->others[kBackupOwnerPrefix + name] =
+      encode_fields(kBackupOwnerFields, BackupOwner{identity, now_ms});
   evict_backup_owner(state);
 }
 

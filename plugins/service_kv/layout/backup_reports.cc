@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "grey/glue/wire.h"
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
@@ -14,6 +14,14 @@ constexpr char kBackupReportPrefix[] = "backup/";
 constexpr uint64_t kOneOffErrorLifetimeMs = uint64_t{48} * 3'600'000;
 // Every node reloads the control state after a write, so identical reports are rarely stored.
 constexpr uint64_t kIdenticalReportPeriodMs = 3'600'000;
+
+constexpr auto kBackupReportFields = [](auto& codec, Is<BackupReport> auto& report) {
+  uint8_t version = report.encrypted.has_value() ? kBackupReportVersion : 1;
+  codec(version, report.repository, report.newest_ms, report.max_age_ms, report.continuous,
+        report.error, report.first_ms, report.updated_ms);
+  codec.require(version != 0 && version <= kBackupReportVersion);
+  if (version >= 2) codec(codec.present(report.encrypted));
+};
 
 // The least recently updated schedule is the one whose alert matters, so none is evicted.
 bool evict_backup_report(const BackupReports& reports, ControlState* state) {
@@ -41,34 +49,12 @@ bool BackupReport::is_failing(uint64_t now_ms) const {
 }
 
 std::string encode_backup_report(const BackupReport& report) {
-  std::string record;
-  WireWriter<std::string> out(&record);
-  out.number<uint8_t>(report.encrypted.has_value() ? kBackupReportVersion : 1);
-  out.text(report.repository);
-  out.number(report.newest_ms);
-  out.number(report.max_age_ms);
-  out.number(static_cast<uint8_t>(report.continuous));
-  out.text(report.error);
-  out.number(report.first_ms);
-  out.number(report.updated_ms);
-  if (report.encrypted.has_value()) out.number(static_cast<uint8_t>(*report.encrypted));
-  return record;
+  return encode_fields(kBackupReportFields, report);
 }
 
 std::optional<BackupReport> decode_backup_report(std::string_view record) {
-  WireReader in(view_of(record));
-  const auto version = in.number<uint8_t>();
-  if (version == 0 || version > kBackupReportVersion) return std::nullopt;
   BackupReport report;
-  report.repository = std::string(in.text());
-  report.newest_ms = in.number<uint64_t>();
-  report.max_age_ms = in.number<uint64_t>();
-  report.continuous = in.number<uint8_t>() != 0;
-  report.error = std::string(in.text());
-  report.first_ms = in.number<uint64_t>();
-  report.updated_ms = in.number<uint64_t>();
-  if (version >= 2) report.encrypted = in.number<uint8_t>() != 0;
-  if (!in.done()) return std::nullopt;
+  if (!decode_fields(view_of(record), kBackupReportFields, &report)) return std::nullopt;
   return report;
 }
 

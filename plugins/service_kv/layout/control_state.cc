@@ -6,7 +6,7 @@
 #include <set>
 #include <tuple>
 
-#include "grey/glue/wire.h"
+#include "layout/field_codec.h"
 #include "layout/placement.h"
 #include "layout/slots.h"
 
@@ -23,8 +23,6 @@ constexpr std::string_view kSplitPrefix = "split/";
 constexpr std::string_view kSettingPrefix = "setting/";
 constexpr std::string_view kGossipKey = "keys/gossip";
 
-using TextWriter = WireWriter<std::string>;
-
 std::string key_of(std::string_view prefix, uint64_t number) {
   return std::string(prefix) + std::to_string(number);
 }
@@ -39,141 +37,56 @@ std::optional<uint64_t> number_in(std::string_view key, std::string_view prefix)
   return number;
 }
 
-void read_uuid(WireReader* reader, Uuid* out) {
-  const ByteView bytes = reader->raw(out->size());
-  if (reader->ok()) std::copy_n(bytes.data, bytes.size, out->begin());
-}
+constexpr auto kClusterFields = [](auto& codec, Is<ClusterWish> auto& cluster) {
+  codec(cluster.cluster_id, cluster.shards, cluster.level, cluster.next_level, cluster.epoch,
+        cluster.next_number, cluster.next_job, cluster.replication_factor, cluster.factor_grows,
+        cluster.write_quorum, cluster.read_quorum);
+  codec.require(cluster.cluster_id != kNoUuid && cluster.shards >= 1 && cluster.shards <= kSlots);
+  codec.require(cluster.next_number != 0 && cluster.replication_factor != 0);
+};
 
-void encode(const ClusterWish& cluster, TextWriter* out) {
-  out->raw({cluster.cluster_id.data(), cluster.cluster_id.size()});
-  out->number(cluster.shards);
-  out->number(cluster.level);
-  out->number(cluster.next_level);
-  out->number(cluster.epoch);
-  out->number(cluster.next_number);
-  out->number(cluster.next_job);
-  out->number(cluster.replication_factor);
-  out->number(static_cast<uint8_t>(cluster.factor_grows));
-  out->number(cluster.write_quorum);
-  out->number(cluster.read_quorum);
-}
+constexpr auto kMemberFields = [](auto& codec, Is<Member> auto& member) {
+  codec(member.node_id, member.instance, member.raft_address, member.api_address,
+        member.gossip_address, member.zone);
+  codec.enumerator(member.state, MemberPhase::removed);
+  codec(member.replaces, member.since_ms);
+  codec.require(member.number != 0 && !member.node_id.empty());
+};
 
-bool decode(WireReader* in, ClusterWish* cluster) {
-  read_uuid(in, &cluster->cluster_id);
-  cluster->shards = in->number<uint32_t>();
-  cluster->level = in->number<uint32_t>();
-  cluster->next_level = in->number<uint32_t>();
-  cluster->epoch = in->number<uint64_t>();
-  cluster->next_number = in->number<uint32_t>();
-  cluster->next_job = in->number<uint64_t>();
-  cluster->replication_factor = in->number<uint32_t>();
-  cluster->factor_grows = in->number<uint8_t>() != 0;
-  cluster->write_quorum = in->number<uint32_t>();
-  cluster->read_quorum = in->number<uint32_t>();
-  return cluster->cluster_id != kNoUuid && cluster->shards >= 1 && cluster->shards <= kSlots &&
-         cluster->next_number != 0 && cluster->replication_factor != 0;
-}
+constexpr auto kTargetReplicaFields = [](auto& codec, Is<ReplicaPlacement> auto& replica) {
+  codec(replica.replica_id, replica.node_number);
+  codec.enumerator(replica.role, ReplicaRole::learner);
+};
 
-void encode(const Member& member, TextWriter* out) {
-  out->text(member.node_id);
-  out->raw({member.instance.data(), member.instance.size()});
-  out->text(member.raft_address);
-  out->text(member.api_address);
-  out->text(member.gossip_address);
-  out->text(member.zone);
-  out->number(static_cast<uint8_t>(member.state));
-  out->number(member.replaces);
-  out->number(member.since_ms);
-}
+constexpr auto kTargetFields = [](auto& codec, Is<GroupTarget> auto& target) {
+  codec(target.generation, target.next_replica_id);
+  codec.list(target.replicas, kTargetReplicaFields, kMaxReplicas);
+  codec.list(target.former, kPlainFields, kMaxReplicas);
+  codec.require(target.generation != 0);
+};
 
-bool decode(WireReader* in, Member* member) {
-  member->node_id = std::string(in->text());
-  read_uuid(in, &member->instance);
-  member->raft_address = std::string(in->text());
-  member->api_address = std::string(in->text());
-  member->gossip_address = std::string(in->text());
-  member->zone = std::string(in->text());
-  const auto state = in->number<uint8_t>();
-  member->state = static_cast<MemberPhase>(state);
-  member->replaces = in->number<uint32_t>();
-  member->since_ms = in->number<uint64_t>();
-  return member->number != 0 && !member->node_id.empty() &&
-         state <= static_cast<uint8_t>(MemberPhase::removed);
-}
+constexpr auto kJobFields = [](auto& codec, Is<Job> auto& job) {
+  codec.enumerator(job.kind, JobKind::rebuild);
+  codec.require(job.kind >= JobKind::add);
+  codec.enumerator(job.state, JobState::failed);
+  codec(job.member, job.replaces, job.subject, job.begun_ms, job.ended_ms, job.replicas, job.bytes,
+        job.note);
+  if (job.kind == JobKind::split) codec(job.request_id);
+};
 
-void encode(const GroupTarget& target, TextWriter* out) {
-  out->number(target.generation);
-  out->number(target.next_replica_id);
-  out->number(static_cast<uint32_t>(target.replicas.size()));
-  for (const ReplicaPlacement& replica : target.replicas) {
-    out->number(replica.replica_id);
-    out->number(replica.node_number);
-    out->number(static_cast<uint8_t>(replica.role));
-  }
-  out->number(static_cast<uint32_t>(target.former.size()));
-  for (const uint32_t node : target.former) out->number(node);
-}
+constexpr auto kGossipKeyFields = [](auto& codec, Is<MembershipKey> auto& key) {
+  codec(key.id, key.secret);
+  codec.require(key.id != 0);
+};
 
-bool decode(WireReader* in, GroupTarget* target) {
-  target->generation = in->number<uint64_t>();
-  target->next_replica_id = in->number<uint64_t>();
-  const auto count = in->number<uint32_t>();
-  if (count > kMaxReplicas) return false;
-  for (uint32_t i = 0; i < count; ++i) {
-    ReplicaPlacement replica{};
-    replica.replica_id = in->number<uint64_t>();
-    replica.node_number = in->number<uint32_t>();
-    const auto role = in->number<uint8_t>();
-    if (role > static_cast<uint8_t>(ReplicaRole::learner)) return false;
-    replica.role = static_cast<ReplicaRole>(role);
-    target->replicas.push_back(replica);
-  }
-  const auto former = in->number<uint32_t>();
-  if (former > kMaxReplicas) return false;
-  for (uint32_t i = 0; i < former; ++i) target->former.push_back(in->number<uint32_t>());
-  return target->generation != 0;
-}
+constexpr auto kGossipRingFields = [](auto& codec, Is<GossipRing> auto& ring) {
+  codec(ring.generation, ring.sealing, ring.takes_plain, ring.since_ms);
+  codec.list(ring.keys, kGossipKeyFields, kMaxGossipKeys);
+  codec.require(ring.generation != 0 && ring.check().empty());
+};
 
-void encode(const Job& job, TextWriter* out) {
-  out->number(static_cast<uint8_t>(job.kind));
-  out->number(static_cast<uint8_t>(job.state));
-  out->number(job.member);
-  out->number(job.replaces);
-  out->text(job.subject);
-  out->number(job.begun_ms);
-  out->number(job.ended_ms);
-  out->number(job.replicas);
-  out->number(job.bytes);
-  out->text(job.note);
-  if (job.kind == JobKind::split) out->number(job.request_id);
-}
-
-bool decode(WireReader* in, Job* job) {
-  const auto kind = in->number<uint8_t>();
-  const auto state = in->number<uint8_t>();
-  job->kind = static_cast<JobKind>(kind);
-  job->state = static_cast<JobState>(state);
-  job->member = in->number<uint32_t>();
-  job->replaces = in->number<uint32_t>();
-  job->subject = std::string(in->text());
-  job->begun_ms = in->number<uint64_t>();
-  job->ended_ms = in->number<uint64_t>();
-  job->replicas = in->number<uint64_t>();
-  job->bytes = in->number<uint64_t>();
-  job->note = std::string(in->text());
-  if (job->kind == JobKind::split) job->request_id = in->number<uint64_t>();
-  return kind >= static_cast<uint8_t>(JobKind::add) &&
-         kind <= static_cast<uint8_t>(JobKind::rebuild) &&
-         state <= static_cast<uint8_t>(JobState::failed);
-}
-
-template <typename Record>
-std::string encoded(const Record& record) {
-  std::string out;
-  TextWriter writer(&out);
-  writer.number(kControlRecordVersion);
-  encode(record, &writer);
-  return out;
+std::string encoded(const auto& fields, const auto& record) {
+  return static_cast<char>(kControlRecordVersion) + encode_fields(fields, record);
 }
 
 // What is wrong with one group's target, or "".
@@ -252,21 +165,25 @@ uint32_t ControlState::active_members() const {
 
 std::map<std::string, std::string> encode_control_state(const ControlState& state) {
   std::map<std::string, std::string> records = state.others;
-  records.emplace(kClusterRecordKey, encoded(state.cluster));
+  records.emplace(kClusterRecordKey, encoded(kClusterFields, state.cluster));
   for (const auto& [number, member] : state.members) {
-    records.emplace(key_of(kMemberPrefix, number), encoded(member));
+    records.emplace(key_of(kMemberPrefix, number), encoded(kMemberFields, member));
   }
   for (uint32_t group = 0; group < state.groups.size(); ++group) {
-    records.emplace(key_of(kGroupPrefix, group), encoded(state.groups[group]));
+    records.emplace(key_of(kGroupPrefix, group), encoded(kTargetFields, state.groups[group]));
   }
   for (const auto& [children, split] : state.splits) {
-    records.emplace(key_of(kSplitPrefix, children), encoded(split));
+    records.emplace(key_of(kSplitPrefix, children), encoded(kSplitFields, split));
   }
-  for (const auto& [id, job] : state.jobs) records.emplace(key_of(kJobPrefix, id), encoded(job));
+  for (const auto& [id, job] : state.jobs) {
+    records.emplace(key_of(kJobPrefix, id), encoded(kJobFields, job));
+  }
   for (const auto& [name, value] : state.settings) {
     records.emplace(std::string(kSettingPrefix) + name, value);
   }
-  if (state.gossip.generation != 0) records.emplace(kGossipKey, encoded(state.gossip));
+  if (state.gossip.generation != 0) {
+    records.emplace(kGossipKey, encoded(kGossipRingFields, state.gossip));
+  }
   return records;
 }
 
@@ -276,46 +193,40 @@ Status decode_control_record(std::string_view key, ByteView value, uint64_t revi
     state->settings.emplace(key.substr(kSettingPrefix.size()), text_of(value));
     return ok_status();
   }
-  WireReader in(value);
-  const auto begin = [&in] { return in.number<uint8_t>() == kControlRecordVersion; };
-  bool known = true;
-  bool sound = false;
+  FieldDecoder in(value);
+  uint8_t version = 0;
+  in(version);
   if (key == kClusterRecordKey) {
-    known = begin();
-    sound = decode(&in, &state->cluster);
+    kClusterFields(in, state->cluster);
     state->revision = revision;
   } else if (const auto number = number_in(key, kMemberPrefix)) {
     Member& member = state->members[static_cast<uint32_t>(*number)];
     member.number = static_cast<uint32_t>(*number);
-    known = begin();
-    sound = decode(&in, &member);
+    kMemberFields(in, member);
   } else if (const auto group = number_in(key, kGroupPrefix)) {
     if (*group >= kMaxGroups)
       return make_status(StatusCode::corruption, "group number out of range");
     if (state->groups.size() <= *group) state->groups.resize(*group + 1);
-    known = begin();
-    sound = decode(&in, &state->groups[*group]);
+    kTargetFields(in, state->groups[*group]);
   } else if (const auto id = number_in(key, kJobPrefix)) {
     Job& job = state->jobs[*id];
     job.id = *id;
-    known = begin();
-    sound = decode(&in, &job);
+    kJobFields(in, job);
   } else if (const auto children = number_in(key, kSplitPrefix)) {
-    known = begin();
-    sound = *children < kMaxGroups && decode(&in, &state->splits[static_cast<uint32_t>(*children)]);
+    in.require(*children < kMaxGroups);
+    if (in.ok()) kSplitFields(in, state->splits[static_cast<uint32_t>(*children)]);
   } else if (key == kGossipKey) {
-    known = begin();
-    sound = decode(&in, &state->gossip);
+    kGossipRingFields(in, state->gossip);
   } else {
     state->others.emplace(key, text_of(value));
     return ok_status();
   }
-  if (!known) {
+  if (version != kControlRecordVersion) {
     return make_status(StatusCode::incompatible,
                        "the control state was written by a newer version: upgrade this node");
   }
-  return sound && in.done() ? ok_status()
-                            : make_status(StatusCode::corruption, "malformed control state record");
+  return in.done() ? ok_status()
+                   : make_status(StatusCode::corruption, "malformed control state record");
 }
 
 std::string check_control_state(const ControlState& state) {

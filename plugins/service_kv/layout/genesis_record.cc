@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "grey/glue/crc32c.h"
+#include "layout/checksummed.h"
 
 namespace grey::kv {
 namespace {
@@ -22,22 +22,34 @@ uint8_t version_for(const GenesisRecord& record) {
   return record.revisions.first != 0 ? kWithRevisions : kWithBackup;
 }
 
-bool decode_members(WireReader* reader, bool founders, GenesisRecord* out) {
-  const uint32_t count = reader->number<uint32_t>();
-  if (founders ? count != out->settings.nodes() : count > kMostMembers) return false;
-  for (uint32_t i = 0; i < count && reader->ok(); ++i) {
-    ClusterMember member;
-    member.number = reader->number<uint32_t>();
-    member.node_id = std::string(reader->text());
-    const ByteView instance = reader->raw(16);
-    if (reader->ok()) std::copy_n(instance.data, 16, member.instance.begin());
-    member.raft_address = std::string(reader->text());
-    member.api_address = std::string(reader->text());
-    if ((founders && member.number != i + 1) || member.node_id.empty()) return false;
-    out->members.push_back(std::move(member));
-  }
-  return reader->ok();
+bool lists_founders(const GenesisRecord& record) {
+  uint32_t number = 0;
+  const auto is_next = [&number](const ClusterMember& each) { return each.number == ++number; };
+  return record.members.size() == record.settings.nodes() &&
+         std::ranges::all_of(record.members, is_next);
 }
+
+constexpr auto kGenesisMemberFields = [](auto& codec, Is<ClusterMember> auto& member) {
+  codec(member.number, member.node_id, member.instance, member.raft_address, member.api_address);
+  codec.require(!member.node_id.empty());
+};
+
+constexpr auto kGenesisFields = [](auto& codec, auto& version, Is<GenesisRecord> auto& record) {
+  codec.constant(kMagic);
+  codec(version, record.cluster_id);
+  codec.require(record.cluster_id != kNoUuid);
+  kSettingsFields(codec, record.settings);
+  codec.list(record.members, kGenesisMemberFields, kMostMembers);
+  if (version == kAdded || version == kGenesisVersion) {
+    codec(record.admission.number, record.admission.control_replica);
+    codec.require(record.admission.number != 0 && record.admission.control_replica != 0);
+  } else {
+    codec.require(lists_founders(record));
+    if (version != kPlain) kRestoredFromFields(codec, record.settings.restored);
+  }
+  if (version == kWithRevisions) codec(record.revisions.first);
+  if (version >= kWithRevisions) codec(record.revisions.lead);
+};
 
 }  // namespace
 
@@ -65,64 +77,23 @@ const ClusterMember* GenesisRecord::member(uint32_t number) const {
 }
 
 std::vector<uint8_t> encode_genesis_record(const GenesisRecord& record) {
-  std::vector<uint8_t> out;
-  WireWriter writer(&out);
-  writer.number<uint32_t>(kMagic);
-  const bool restored = record.settings.restored.begin_index != 0;
-  const bool added = record.admission.number != 0;
   const uint8_t version = version_for(record);
-  writer.number(version);
-  writer.raw({record.cluster_id.data(), record.cluster_id.size()});
-  encode_settings(record.settings, &writer);
-  writer.number<uint32_t>(static_cast<uint32_t>(record.members.size()));
-  for (const ClusterMember& member : record.members) {
-    writer.number<uint32_t>(member.number);
-    writer.text(member.node_id);
-    writer.raw({member.instance.data(), member.instance.size()});
-    writer.text(member.raft_address);
-    writer.text(member.api_address);
-  }
-  if (added) {
-    writer.number(record.admission.number);
-    writer.number(record.admission.control_replica);
-  } else if (restored) {
-    encode_restored(record.settings.restored, &writer);
-  }
-  if (version == kWithRevisions) writer.number(record.revisions.first);
-  if (version >= kWithRevisions) writer.number(record.revisions.lead);
-  writer.number<uint32_t>(crc32c({out.data(), out.size()}));
-  return out;
+  return with_checksum(encode_fields<std::vector<uint8_t>>(kGenesisFields, version, record));
 }
 
 Status decode_genesis_record(ByteView bytes, GenesisRecord* out) {
   *out = GenesisRecord{};
   if (bytes.size < 9) return make_status(StatusCode::corruption, "truncated");
-  const ByteView body{bytes.data, bytes.size - 4};
-  if (WireReader({bytes.data + body.size, 4}).number<uint32_t>() != crc32c(body)) {
-    return make_status(StatusCode::corruption, "bad checksum");
-  }
-  WireReader reader(body);
+  const std::optional<ByteView> body = without_checksum(bytes);
+  if (!body) return make_status(StatusCode::corruption, "bad checksum");
+  WireReader reader(*body);
   if (reader.number<uint32_t>() != kMagic)
     return make_status(StatusCode::corruption, "not a bootstrap record");
-  const auto version = reader.number<uint8_t>();
+  auto version = reader.number<uint8_t>();
   if (version < kPlain || version > kGenesisVersion) {
     return make_status(StatusCode::incompatible, "written by a newer version");
   }
-  const ByteView id = reader.raw(16);
-  if (reader.ok()) std::copy_n(id.data, 16, out->cluster_id.begin());
-  const bool added = version == kAdded || version == kGenesisVersion;
-  bool sound = decode_settings(&reader, &out->settings) && decode_members(&reader, !added, out);
-  if (version == kWithBackup || version == kWithRevisions) {
-    sound = sound && decode_restored(&reader, &out->settings.restored);
-  }
-  if (added) {
-    out->admission.number = reader.number<uint32_t>();
-    out->admission.control_replica = reader.number<uint64_t>();
-    sound = sound && out->admission.number != 0 && out->admission.control_replica != 0;
-  }
-  if (version == kWithRevisions) out->revisions.first = reader.number<uint64_t>();
-  if (version >= kWithRevisions) out->revisions.lead = reader.number<uint64_t>();
-  if (!sound || !reader.done() || out->cluster_id == kNoUuid) {
+  if (!decode_fields(*body, kGenesisFields, &version, out)) {
     return make_status(StatusCode::corruption, "malformed bootstrap record");
   }
   return ok_status();

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "grey/glue/wire.h"
 #include "grey/membership_keys.h"
 
 namespace grey::kv {
@@ -25,9 +24,6 @@ struct GossipRing {
   // "" or what is wrong with it.
   std::string check() const;
 };
-
-void encode(const GossipRing& ring, WireWriter<std::string>* out);
-bool decode(WireReader* in, GossipRing* ring);
 
 }  // namespace grey::kv
 

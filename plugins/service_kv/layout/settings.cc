@@ -8,10 +8,6 @@
 namespace grey::kv {
 namespace {
 
-constexpr uint32_t kMaxPeers = 1024;
-constexpr uint64_t kMaxAddressBytes = 300;
-constexpr uint64_t kShortRevisionsBit = uint64_t{1} << 63U;  // in the begin index
-
 uint32_t positive(int64_t value) {
   return static_cast<uint32_t>(std::clamp<int64_t>(value, 1, kSlots));
 }
@@ -90,46 +86,6 @@ std::string describe_difference(const ClusterSettings& theirs, const ClusterSett
     append(own_settings[i], &own_text);
   }
   return "it has " + their_text + "; this node has " + own_text;
-}
-
-void encode_settings(const ClusterSettings& settings, VectorWriter* writer) {
-  writer->number<uint32_t>(static_cast<uint32_t>(settings.peers.size()));
-  for (const std::string& peer : settings.peers) writer->text(peer);
-  writer->number<uint32_t>(settings.shards);
-  writer->number<uint32_t>(settings.replication_factor);
-  writer->number<uint32_t>(settings.write_quorum);
-  writer->number<uint32_t>(settings.read_quorum);
-}
-
-void encode_restored(const RestoredFrom& restored, VectorWriter* writer) {
-  writer->raw({restored.backup.data(), restored.backup.size()});
-  writer->number(restored.begin_index | (restored.has_short_revisions ? kShortRevisionsBit : 0));
-}
-
-bool decode_restored(WireReader* reader, RestoredFrom* out) {
-  const ByteView backup = reader->raw(out->backup.size());
-  if (reader->ok()) std::copy_n(backup.data, backup.size, out->backup.begin());
-  const auto marked_index = reader->number<uint64_t>();
-  out->begin_index = marked_index & ~kShortRevisionsBit;
-  out->has_short_revisions = marked_index != out->begin_index;
-  return reader->ok() && out->begin_index != 0;
-}
-
-bool decode_settings(WireReader* reader, ClusterSettings* out) {
-  *out = ClusterSettings{};
-  const uint32_t count = reader->number<uint32_t>();
-  if (count > kMaxPeers) return false;
-  for (uint32_t i = 0; i < count; ++i) {
-    out->peers.emplace_back(reader->text());
-    if (!reader->ok() || out->peers.back().size() > kMaxAddressBytes) return false;
-  }
-  out->shards = reader->number<uint32_t>();
-  out->replication_factor = reader->number<uint32_t>();
-  out->write_quorum = reader->number<uint32_t>();
-  out->read_quorum = reader->number<uint32_t>();
-  return reader->ok() && out->shards >= 1 && out->shards <= kSlots &&
-         out->replication_factor >= 1 && out->replication_factor <= out->nodes() &&
-         out->write_quorum >= 1 && out->read_quorum >= 1;
 }
 
 }  // namespace grey::kv

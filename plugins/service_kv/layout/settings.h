@@ -7,8 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "grey/glue/wire.h"
 #include "grey/host.h"
+#include "layout/field_codec.h"
+#include "layout/slots.h"
 
 namespace grey::kv {
 
@@ -49,14 +50,32 @@ std::string describe_difference(const ClusterSettings& theirs, const ClusterSett
 // "the data of snapshot 1a2b3c4d", or "no restored data".
 std::string data_of(const ClusterSettings& settings);
 
-// Without `restored`.
-void encode_settings(const ClusterSettings& settings, VectorWriter* writer);
-// False when they are cut short or impossible.
-bool decode_settings(WireReader* reader, ClusterSettings* out);
+inline constexpr auto kPeerAddressFields = [](auto& codec, Is<std::string> auto& address) {
+  constexpr uint64_t kMaxAddressBytes = 300;
+  codec(address);
+  codec.require(address.size() <= kMaxAddressBytes);
+};
 
-// What stands behind the settings where there is a backup.
-void encode_restored(const RestoredFrom& restored, VectorWriter* writer);
-bool decode_restored(WireReader* reader, RestoredFrom* out);
+// Without `restored`.
+inline constexpr auto kSettingsFields = [](auto& codec, Is<ClusterSettings> auto& settings) {
+  constexpr uint32_t kMaxPeers = 1024;
+  codec.list(settings.peers, kPeerAddressFields, kMaxPeers);
+  codec(settings.shards, settings.replication_factor, settings.write_quorum, settings.read_quorum);
+  codec.require(settings.shards >= 1 && settings.shards <= kSlots);
+  codec.require(settings.replication_factor >= 1 &&
+                settings.replication_factor <= settings.nodes());
+  codec.require(settings.write_quorum >= 1 && settings.read_quorum >= 1);
+};
+
+// These follow the settings of a cluster that was restored from a backup.
+inline constexpr auto kRestoredFromFields = [](auto& codec, Is<RestoredFrom> auto& restored) {
+  constexpr uint64_t kShortRevisionsBit = uint64_t{1} << 63U;
+  uint64_t index = restored.begin_index | (restored.has_short_revisions ? kShortRevisionsBit : 0);
+  codec(restored.backup, index);
+  codec.derive(restored.begin_index, index & ~kShortRevisionsBit);
+  codec.derive(restored.has_short_revisions, (index & kShortRevisionsBit) != 0);
+  codec.require(restored.begin_index != 0);
+};
 
 }  // namespace grey::kv
 

@@ -8,7 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "grey/glue/wire.h"
+#include "layout/field_codec.h"
+#include "layout/slots.h"
 
 namespace grey::kv {
 
@@ -53,8 +54,19 @@ struct Split {
 // By the group of the first child. The second child has the next number.
 using Splits = std::map<uint32_t, Split>;
 
-void encode(const Split& split, WireWriter<std::string>* out);
-bool decode(WireReader* in, Split* split);
+inline constexpr auto kSplitFields = [](auto& codec, Is<Split> auto& split) {
+  constexpr uint8_t kForksFlag = 0x80;  // in the byte of the phase
+  auto phase = static_cast<uint8_t>(split.phase);
+  if (split.forks()) phase |= kForksFlag;
+  codec(split.parent, split.boundary, phase, split.cancelled, split.failed, split.epoch, split.job,
+        split.bytes, split.seal_revision, split.changed_ms, split.note);
+  codec.derive(split.phase, static_cast<SplitPhase>(phase & ~kForksFlag));
+  codec.require(split.parent != 0 && split.boundary < kSlots);
+  codec.require(split.phase <= SplitPhase::abandoned);
+  if ((phase & kForksFlag) == 0) return;
+  codec.template list<uint8_t>(split.fork_nodes);
+  codec.require(split.forks());
+};
 
 }  // namespace grey::kv
 

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "grey/glue/wire.h"
+#include "layout/field_codec.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
@@ -10,23 +10,27 @@ namespace {
 
 constexpr uint64_t kRecordPageBytes = 64 << 10;
 
+constexpr auto kRecordScanFields = [](auto& codec, Is<RecordScan> auto& scan) {
+  codec(scan.start, scan.end, scan.limit);
+  codec.require(scan.start.size != 0 && scan.end.size != 0 &&
+                scan.start.data[0] == scan.end.data[0]);
+  codec.require(scan.limit != 0 && scan.limit <= kMaxScannedRecords);
+};
+
+constexpr auto kRecordPageFields = [](auto& codec, Is<RecordPage> auto& page) {
+  codec(page.more, page.time);
+  codec.list_to_end(page.items, [](auto& item, auto& record) { item(record.key, record.value); });
+  codec.require(!page.more || !page.items.empty());
+};
+
 }  // namespace
 
 Buffer encode_record_scan(const RecordScan& scan) {
-  std::string bytes;
-  WireWriter writer(&bytes);
-  writer.bytes(scan.start);
-  writer.bytes(scan.end);
-  writer.number(scan.limit);
-  return Buffer::copy_of(bytes);
+  return Buffer::copy_of(encode_fields(kRecordScanFields, scan));
 }
 
 bool decode_record_scan(ByteView bytes, RecordScan* out) {
-  WireReader reader(bytes);
-  *out = {reader.bytes(), reader.bytes(), reader.number<uint32_t>()};
-  return reader.done() && out->start.size != 0 && out->end.size != 0 &&
-         out->start.data[0] == out->end.data[0] && out->limit != 0 &&
-         out->limit <= kMaxScannedRecords;
+  return decode_fields(bytes, kRecordScanFields, out);
 }
 
 ScanRequest record_scan_request(uint32_t partition, const RecordScan& scan) {
@@ -42,22 +46,11 @@ ScanRequest record_scan_request(uint32_t partition, const RecordScan& scan) {
 }
 
 Buffer encode_record_page(const RecordPage& page) {
-  std::string bytes;
-  WireWriter writer(&bytes);
-  writer.number(static_cast<uint8_t>(page.more));
-  writer.number(page.time);
-  for (const ScanItem& item : page.items) {
-    writer.bytes(item.key);
-    writer.bytes(item.value);
-  }
-  return Buffer::copy_of(bytes);
+  return Buffer::copy_of(encode_fields(kRecordPageFields, page));
 }
 
 bool decode_record_page(ByteView bytes, RecordPage* out) {
-  WireReader reader(bytes);
-  *out = {{}, reader.number<uint8_t>() != 0, reader.number<uint64_t>()};
-  while (reader.remaining() != 0) out->items.push_back({reader.bytes(), reader.bytes()});
-  return reader.done() && !(out->more && out->items.empty());
+  return decode_fields(bytes, kRecordPageFields, out);
 }
 
 }  // namespace grey::kv

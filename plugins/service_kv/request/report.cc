@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "grey/glue/ref.h"
-#include "grey/glue/wire.h"
 #include "grey/host.h"
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
@@ -23,239 +23,127 @@ constexpr size_t kMaxProblemIds = 8;      // per group
 constexpr char kSplitsTopic[] = "kv.splits";
 // Likewise, with only the marker as its text.
 constexpr char kBelowFloorTopic[] = "kv.below_floor";
-constexpr uint8_t kHasInheritedFlag = 1;
-constexpr uint8_t kIsForkingFlag = 2;
 
-void encode_replica(const ReplicaReport& replica, VectorWriter* writer) {
-  writer->number<uint64_t>(replica.replica_id);
-  writer->number<uint32_t>(replica.node);
-  writer->number<uint8_t>(static_cast<uint8_t>(replica.role));
-  writer->number<uint8_t>(static_cast<uint8_t>(replica.progress));
-  writer->number<uint8_t>(replica.recently_active ? 1 : 0);
-  writer->number<uint64_t>(replica.match_index);
-}
+constexpr auto kReplicaReportFields = [](auto& codec, Is<ReplicaReport> auto& replica) {
+  codec(replica.replica_id, replica.node);
+  codec.enumerator(replica.role, ReplicaRole::outgoing);
+  codec.enumerator(replica.progress, ReplicaProgress::unknown);
+  codec(replica.recently_active, replica.match_index);
+};
 
-bool decode_replica(WireReader* reader, ReplicaReport* out) {
-  out->replica_id = reader->number<uint64_t>();
-  out->node = reader->number<uint32_t>();
-  const uint8_t role = reader->number<uint8_t>();
-  const uint8_t progress = reader->number<uint8_t>();
-  out->recently_active = reader->number<uint8_t>() != 0;
-  out->match_index = reader->number<uint64_t>();
-  out->role = static_cast<ReplicaRole>(role);
-  out->progress = static_cast<ReplicaProgress>(progress);
-  return reader->ok() && role <= static_cast<uint8_t>(ReplicaRole::outgoing) &&
-         progress <= static_cast<uint8_t>(ReplicaProgress::unknown);
-}
+constexpr auto kGroupReportFields = [](auto& codec, Is<GroupReport> auto& group) {
+  codec(group.group);
+  codec.enumerator(group.role, GroupRole::removed);
+  uint8_t reachable = 0;
+  if (group.quorum_reachable) reachable = group.no_space ? 1 | kNoSpaceBit : 1;
+  codec(reachable, group.installed, group.leader, group.term, group.commit_index,
+        group.applied_index, group.last_index, group.older_copy, group.replica_id, group.bytes,
+        group.received_bytes, group.retired, group.joint, group.problem, group.waits_for);
+  codec.derive(group.quorum_reachable, reachable != 0);
+  codec.derive(group.no_space, (reachable & kNoSpaceBit) != 0);
+  codec.list(group.replicas, kReplicaReportFields, kMaxReported);
+};
 
-bool decode_group(WireReader* reader, GroupReport* out) {
-  out->group = reader->number<uint32_t>();
-  const uint8_t role = reader->number<uint8_t>();
-  const uint8_t reachable = reader->number<uint8_t>();
-  out->quorum_reachable = reachable != 0;
-  out->no_space = (reachable & kNoSpaceBit) != 0;
-  out->installed = reader->number<uint8_t>() != 0;
-  out->leader = reader->number<uint32_t>();
-  out->term = reader->number<uint64_t>();
-  out->commit_index = reader->number<uint64_t>();
-  out->applied_index = reader->number<uint64_t>();
-  out->last_index = reader->number<uint64_t>();
-  out->older_copy = reader->number<uint8_t>() != 0;
-  out->replica_id = reader->number<uint64_t>();
-  out->bytes = reader->number<uint64_t>();
-  out->received_bytes = reader->number<uint64_t>();
-  out->retired = reader->number<uint64_t>();
-  out->joint = reader->number<uint8_t>() != 0;
-  out->problem = std::string(reader->text());
-  out->waits_for = std::string(reader->text());
-  const uint32_t count = reader->number<uint32_t>();
-  if (!reader->ok() || count > kMaxReported || role > static_cast<uint8_t>(GroupRole::removed)) {
-    return false;
+constexpr auto kNoticeFields = [](auto& codec, Is<NodeNotice> auto& notice) {
+  codec.enumerator(notice.kind, NoticeKind::fact);
+  codec(notice.topic, notice.text);
+};
+
+// `notices` are those of the report, and the facts that extend it.
+constexpr auto kNodeReportFields = [](auto& codec, Is<NodeReport> auto& report, auto& notices) {
+  codec(report.number, report.version, report.control_revision, report.disk_free, report.disk_used);
+  codec.list(report.linked, kPlainFields, kMaxReported);
+  const auto address_fields = [](auto& item, auto& moved) { item(moved.first, moved.second); };
+  codec.list(report.moved, address_fields, kMaxReported);
+  codec(report.level, report.highest_level, report.gossip_generation, report.api_address,
+        report.gossip_address, report.zone);
+  codec.list(report.groups, kGroupReportFields);
+  codec.list(notices, kNoticeFields, kMaxNotices);
+};
+
+// The entries of a fact that extends the report, each with the position of its group there.
+template <typename Value>
+using GroupEntries = std::vector<std::pair<uint32_t, Value>>;
+
+constexpr auto kProblemIdsFields = [](auto& codec, Is<GroupEntries<std::string>> auto& ids) {
+  codec.constant(kProblemIdsMarker);
+  codec.list_to_end(ids, [](auto& item, auto& id) { item(id.first, id.second); });
+};
+
+constexpr auto kSplitReportsFields = [](auto& codec, Is<GroupEntries<SplitReport>> auto& splits) {
+  codec.constant(kProblemIdsMarker);
+  codec.list_to_end(splits, [](auto& item, auto& entry) {
+    auto& split = entry.second;
+    item(entry.first);
+    item.flags(split.has_inherited, split.is_forking);
+    item.enumerator(split.step, SplitStep::sealed);
+    item(split.copied_bytes, split.total_bytes, split.waits_for);
+  });
+};
+
+std::vector<NodeNotice> extending_facts(const NodeReport& report) {
+  GroupEntries<std::string> ids;
+  GroupEntries<SplitReport> splits;
+  for (uint32_t position = 0; position < report.groups.size(); ++position) {
+    const GroupReport& group = report.groups[position];
+    for (const std::string& id : group.problem_ids) ids.emplace_back(position, id);
+    if (group.split != SplitReport{}) splits.emplace_back(position, group.split);
   }
-  out->role = static_cast<GroupRole>(role);
-  out->replicas.resize(count);
-  for (ReplicaReport& replica : out->replicas) {
-    if (!decode_replica(reader, &replica)) return false;
-  }
-  return true;
-}
-
-// Empty if there are none.
-std::string encode_problem_ids(const std::vector<GroupReport>& groups) {
-  std::string out;
-  WireWriter writer(&out);
-  for (uint32_t position = 0; position < groups.size(); ++position) {
-    for (const std::string& id : groups[position].problem_ids) {
-      if (out.empty()) writer.number<uint8_t>(kProblemIdsMarker);
-      writer.number<uint32_t>(position);
-      writer.text(id);
-    }
-  }
-  return out;
-}
-
-// Stops at anything malformed, which leaves the remaining problems unclassified.
-void decode_problem_ids(ByteView bytes, std::vector<GroupReport>* groups) {
-  WireReader reader(bytes);
-  if (reader.number<uint8_t>() != kProblemIdsMarker) return;
-  while (reader.remaining() != 0) {
-    const uint32_t position = reader.number<uint32_t>();
-    const std::string_view id = reader.text();
-    if (!reader.ok() || position >= groups->size()) return;
-    std::vector<std::string>& ids = (*groups)[position].problem_ids;
-    if (ids.size() < kMaxProblemIds) ids.emplace_back(id);
-  }
-}
-
-std::string encode_split_reports(const std::vector<GroupReport>& groups) {
-  std::string out;
-  WireWriter writer(&out);
-  for (uint32_t position = 0; position < groups.size(); ++position) {
-    const SplitReport& split = groups[position].split;
-    if (split == SplitReport{}) continue;
-    if (out.empty()) writer.number<uint8_t>(kProblemIdsMarker);
-    writer.number(position);
-    writer.number(static_cast<uint8_t>((split.has_inherited ? kHasInheritedFlag : 0) |
-                                       (split.is_forking ? kIsForkingFlag : 0)));
-    writer.number(static_cast<uint8_t>(split.step));
-    writer.number(split.copied_bytes);
-    writer.number(split.total_bytes);
-    writer.text(split.waits_for);
-  }
-  return out;
-}
-
-void decode_split_reports(ByteView bytes, std::vector<GroupReport>* groups) {
-  WireReader reader(bytes);
-  if (reader.number<uint8_t>() != kProblemIdsMarker) return;
-  while (reader.remaining() != 0) {
-    const auto position = reader.number<uint32_t>();
-    const auto flags = reader.number<uint8_t>();
-    SplitReport split{
-        (flags & kHasInheritedFlag) != 0, static_cast<SplitStep>(reader.number<uint8_t>()),
-        reader.number<uint64_t>(),        reader.number<uint64_t>(),
-        std::string(reader.text()),       (flags & kIsForkingFlag) != 0};
-    if (!reader.ok() || position >= groups->size() || split.step > SplitStep::sealed) return;
-    (*groups)[position].split = std::move(split);
-  }
-}
-
-void encode_notices(const NodeReport& report, VectorWriter* writer) {
-  const auto write = [writer](const NodeNotice& notice) {
-    writer->number<uint8_t>(static_cast<uint8_t>(notice.kind));
-    writer->text(notice.topic);
-    writer->text(notice.text);
+  std::vector<NodeNotice> facts;
+  const auto add = [&facts](const char* topic, std::string text) {
+    facts.push_back({NoticeKind::fact, topic, std::move(text)});
   };
-  std::vector<NodeNotice> facts = {
-      {NoticeKind::fact, kProblemIdsTopic, encode_problem_ids(report.groups)},
-      {NoticeKind::fact, kSplitsTopic, encode_split_reports(report.groups)},
-      {NoticeKind::fact, kBelowFloorTopic,
-       std::string(report.leads_shard_below_floor ? 1 : 0, kProblemIdsMarker)}};
-  std::erase_if(facts, [](const NodeNotice& fact) { return fact.text.empty(); });
-  const size_t extra = facts.size();
-  const size_t count = std::min(report.notices.size(), kMaxNotices - extra);
-  writer->number<uint32_t>(static_cast<uint32_t>(count + extra));
-  std::for_each_n(report.notices.begin(), count, write);
-  std::ranges::for_each(facts, write);
+  if (!ids.empty()) add(kProblemIdsTopic, encode_fields(kProblemIdsFields, ids));
+  if (!splits.empty()) add(kSplitsTopic, encode_fields(kSplitReportsFields, splits));
+  if (report.leads_shard_below_floor) add(kBelowFloorTopic, std::string(1, kProblemIdsMarker));
+  return facts;
+}
+
+// It ends at a malformed entry, and at one for a group that the report does not have.
+template <typename Value>
+GroupEntries<Value> entries_in(const NodeNotice& fact, const auto& fields, size_t groups) {
+  GroupEntries<Value> entries;
+  FieldDecoder decoder(view_of(fact.text));
+  fields(decoder, entries);
+  const auto is_unknown = [groups](const auto& entry) { return entry.first >= groups; };
+  entries.erase(std::ranges::find_if(entries, is_unknown), entries.end());
+  return entries;
+}
+
+void add_notice(NodeNotice notice, NodeReport* report) {
+  std::vector<GroupReport>& groups = report->groups;
+  if (notice.topic == kProblemIdsTopic) {
+    for (auto& [position, id] : entries_in<std::string>(notice, kProblemIdsFields, groups.size())) {
+      std::vector<std::string>& ids = groups[position].problem_ids;
+      if (ids.size() < kMaxProblemIds) ids.push_back(std::move(id));
+    }
+  } else if (notice.topic == kSplitsTopic) {
+    for (auto& entry : entries_in<SplitReport>(notice, kSplitReportsFields, groups.size())) {
+      groups[entry.first].split = std::move(entry.second);
+    }
+  } else if (notice.topic == kBelowFloorTopic) {
+    report->leads_shard_below_floor = !notice.text.empty();
+  } else {
+    report->notices.push_back(std::move(notice));
+  }
 }
 
 }  // namespace
 
 void encode_report(const NodeReport& report, std::vector<uint8_t>* out) {
-  WireWriter writer(out);
-  writer.number<uint32_t>(report.number);
-  writer.text(report.version);
-  writer.number<uint64_t>(report.control_revision);
-  writer.number<uint64_t>(report.disk_free);
-  writer.number<uint64_t>(report.disk_used);
-  writer.number<uint32_t>(static_cast<uint32_t>(report.linked.size()));
-  for (const uint32_t node : report.linked) writer.number<uint32_t>(node);
-  writer.number<uint32_t>(static_cast<uint32_t>(report.moved.size()));
-  for (const auto& [node, address] : report.moved) {
-    writer.number<uint32_t>(node);
-    writer.text(address);
-  }
-  writer.number<uint32_t>(report.level);
-  writer.number<uint32_t>(report.highest_level);
-  writer.number<uint64_t>(report.gossip_generation);
-  writer.text(report.api_address);
-  writer.text(report.gossip_address);
-  writer.text(report.zone);
-  writer.number<uint32_t>(static_cast<uint32_t>(report.groups.size()));
-  for (const GroupReport& group : report.groups) {
-    writer.number<uint32_t>(group.group);
-    writer.number<uint8_t>(static_cast<uint8_t>(group.role));
-    const uint8_t reachable = group.no_space ? 1 | kNoSpaceBit : 1;
-    writer.number<uint8_t>(group.quorum_reachable ? reachable : 0);
-    writer.number<uint8_t>(group.installed ? 1 : 0);
-    writer.number<uint32_t>(group.leader);
-    writer.number<uint64_t>(group.term);
-    writer.number<uint64_t>(group.commit_index);
-    writer.number<uint64_t>(group.applied_index);
-    writer.number<uint64_t>(group.last_index);
-    writer.number<uint8_t>(group.older_copy ? 1 : 0);
-    writer.number<uint64_t>(group.replica_id);
-    writer.number<uint64_t>(group.bytes);
-    writer.number<uint64_t>(group.received_bytes);
-    writer.number<uint64_t>(group.retired);
-    writer.number<uint8_t>(group.joint ? 1 : 0);
-    writer.text(group.problem);
-    writer.text(group.waits_for);
-    writer.number<uint32_t>(static_cast<uint32_t>(group.replicas.size()));
-    for (const ReplicaReport& replica : group.replicas) encode_replica(replica, &writer);
-  }
-  encode_notices(report, &writer);
+  std::vector<NodeNotice> notices = extending_facts(report);
+  const auto count =
+      std::min<int64_t>(std::ssize(report.notices), kMaxNotices - std::ssize(notices));
+  notices.insert(notices.begin(), report.notices.begin(), report.notices.begin() + count);
+  FieldEncoder encoder(out);
+  kNodeReportFields(encoder, report, notices);
 }
 
 bool decode_report(ByteView bytes, NodeReport* out) {
-  WireReader reader(bytes);
-  out->number = reader.number<uint32_t>();
-  out->version = std::string(reader.text());
-  out->control_revision = reader.number<uint64_t>();
-  out->disk_free = reader.number<uint64_t>();
-  out->disk_used = reader.number<uint64_t>();
-  const uint32_t linked = reader.number<uint32_t>();
-  if (linked > kMaxReported) return false;
-  for (uint32_t i = 0; i < linked; ++i) out->linked.push_back(reader.number<uint32_t>());
-  const uint32_t moved = reader.number<uint32_t>();
-  if (moved > kMaxReported) return false;
-  for (uint32_t i = 0; i < moved; ++i) {
-    const uint32_t node = reader.number<uint32_t>();
-    out->moved.emplace_back(node, reader.text());
-  }
-  out->level = reader.number<uint32_t>();
-  out->highest_level = reader.number<uint32_t>();
-  out->gossip_generation = reader.number<uint64_t>();
-  out->api_address = std::string(reader.text());
-  out->gossip_address = std::string(reader.text());
-  out->zone = std::string(reader.text());
-  const uint32_t count = reader.number<uint32_t>();
-  for (uint32_t i = 0; i < count; ++i) {
-    GroupReport group;
-    if (!decode_group(&reader, &group)) return false;
-    out->groups.push_back(std::move(group));
-  }
-  const uint32_t notices = reader.number<uint32_t>();
-  if (notices > kMaxNotices) return false;
-  for (uint32_t i = 0; i < notices; ++i) {
-    const uint8_t kind = reader.number<uint8_t>();
-    const std::string topic(reader.text());
-    if (kind > static_cast<uint8_t>(NoticeKind::fact)) return false;
-    if (topic == kSplitsTopic) {
-      decode_split_reports(reader.bytes(), &out->groups);
-      continue;
-    }
-    if (topic == kBelowFloorTopic) {
-      out->leads_shard_below_floor = !reader.text().empty();
-      continue;
-    }
-    if (topic == kProblemIdsTopic) {
-      decode_problem_ids(reader.bytes(), &out->groups);
-      continue;
-    }
-    out->notices.push_back({static_cast<NoticeKind>(kind), topic, std::string(reader.text())});
-  }
-  return reader.done();
+  std::vector<NodeNotice> notices;
+  if (!decode_fields(bytes, kNodeReportFields, out, &notices)) return false;
+  for (NodeNotice& notice : notices) add_notice(std::move(notice), out);
+  return true;
 }
 
 std::vector<NodeNotice> notices_of(Host* host) {

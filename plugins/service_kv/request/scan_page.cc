@@ -3,21 +3,50 @@
 #include <algorithm>
 
 #include "grey/common/keyspace_names.h"
-#include "grey/glue/wire.h"
+#include "layout/field_codec.h"
 #include "shard/value_record.h"
 
 namespace grey::kv {
 namespace {
 
-// The flags of arguments, and those of a page.
-constexpr uint8_t kReverse = 1, kKeysOnly = 2, kWhole = 4, kCountOnly = 8, kFolders = 16;
-constexpr uint8_t kMore = 1, kWithheld = 2;
 constexpr uint64_t kPageHeaderBytes = 5;
 constexpr uint64_t kPageItemBytes = 24;  // beside its key and value
 
-uint8_t flag(bool set, uint8_t value) {
-  return set ? value : 0;
+// They keep a scan among the users' keys.
+bool are_data_bounds(ByteView start, ByteView end) {
+  return start.size != 0 && start.data[0] == kDataPrefix && end.size != 0 &&
+         (end.data[0] == kDataPrefix || (end.data[0] == kDataEnd && end.size == 1));
 }
+
+constexpr auto kScanArgumentsFields = [](auto& codec, Is<ScanArguments> auto& scan) {
+  constexpr uint8_t kKnownFlags = 0b11111;
+  codec(scan.limit, scan.max_bytes);
+  bool has_folders = scan.separator.size != 0;
+  const uint8_t flags =
+      codec.flags(scan.reverse, scan.keys_only, scan.whole, scan.count_only, has_folders);
+  codec(scan.start, scan.end);
+  codec.require(flags <= kKnownFlags && scan.limit != 0 && are_data_bounds(scan.start, scan.end));
+  codec.require(scan.keys_only || !scan.count_only);
+  if (!has_folders) return;
+  codec(scan.separator, scan.prefix_size);
+  codec.require(scan.separator.size != 0 && !scan.count_only);
+};
+
+// `count` items follow. ScanPageWriter writes them first, and so cannot use a list.
+constexpr auto kScanPageHeadFields = [](auto& codec, auto& more, auto& withheld, auto& count) {
+  constexpr uint8_t kKnownFlags = 0b11;
+  codec.require(codec.flags(more, withheld) <= kKnownFlags);
+  codec(count);
+  codec.require(!withheld || count == 1);
+};
+
+constexpr auto kScanItemFields = [](auto& codec, Is<KvItem> auto& item) {
+  codec(item.revision, item.expires_ms, item.key, item.value);
+};
+
+constexpr auto kScanCountFields = [](auto& codec, Is<ScanCount> auto& count) {
+  codec(count.keys, count.last);
+};
 
 // A value that is cut off there cannot be told from one that ends there: both are withheld.
 uint32_t value_head(const ScanArguments& arguments) {
@@ -25,10 +54,6 @@ uint32_t value_head(const ScanArguments& arguments) {
   if (arguments.whole) return 0;
   return static_cast<uint32_t>(
       std::clamp<uint64_t>(arguments.max_bytes, kMaxValueHeaderBytes, UINT32_MAX));
-}
-
-Buffer buffer_of(const std::vector<uint8_t>& bytes) {
-  return Buffer::copy_of(ByteView{bytes.data(), bytes.size()});
 }
 
 Status decode_scanned(const ScanItem& item, ValueRecord* record) {
@@ -56,43 +81,12 @@ ScanRequest scan_request(uint32_t partition, const ScanArguments& arguments) {
 }
 
 Buffer encode_scan_arguments(const ScanArguments& arguments) {
-  std::vector<uint8_t> out;
-  WireWriter writer(&out);
-  writer.number<uint32_t>(arguments.limit);
-  writer.number<uint64_t>(arguments.max_bytes);
-  writer.number<uint8_t>(flag(arguments.reverse, kReverse) | flag(arguments.keys_only, kKeysOnly) |
-                         flag(arguments.whole, kWhole) | flag(arguments.count_only, kCountOnly) |
-                         flag(arguments.separator.size != 0, kFolders));
-  writer.bytes(arguments.start);
-  writer.bytes(arguments.end);
-  if (arguments.separator.size != 0) {
-    writer.bytes(arguments.separator);
-    writer.number<uint32_t>(arguments.prefix_size);
-  }
-  return buffer_of(out);
+  return Buffer::copy_of(encode_fields(kScanArgumentsFields, arguments));
 }
 
 bool decode_scan_arguments(ByteView bytes, ScanArguments* out) {
-  WireReader reader(bytes);
-  out->limit = reader.number<uint32_t>();
-  out->max_bytes = reader.number<uint64_t>();
-  const uint8_t flags = reader.number<uint8_t>();
-  out->reverse = (flags & kReverse) != 0;
-  out->keys_only = (flags & kKeysOnly) != 0;
-  out->whole = (flags & kWhole) != 0;
-  out->count_only = (flags & kCountOnly) != 0;
-  if (out->count_only && !out->keys_only) return false;
-  out->start = reader.bytes();
-  out->end = reader.bytes();
-  const bool has_folders = (flags & kFolders) != 0;
-  out->separator = has_folders ? reader.bytes() : ByteView{nullptr, 0};
-  out->prefix_size = has_folders ? reader.number<uint32_t>() : 0;
-  if (has_folders && (out->separator.size == 0 || out->count_only)) return false;
-  // Bounds keep a scan among the users' keys.
-  return reader.done() && flags <= (kReverse | kKeysOnly | kWhole | kCountOnly | kFolders) &&
-         out->limit != 0 && out->start.size != 0 && out->start.data[0] == kDataPrefix &&
-         out->end.size != 0 &&
-         (out->end.data[0] == kDataPrefix || (out->end.data[0] == kDataEnd && out->end.size == 1));
+  *out = {};
+  return decode_fields(bytes, kScanArgumentsFields, out);
 }
 
 Status decode_visible(const ScanItem& item, const KeyVisibility& visible,
@@ -118,21 +112,14 @@ uint64_t ScanPageWriter::bytes_with(const KvItem& item) const {
 }
 
 void ScanPageWriter::add(const KvItem& item) {
-  WireWriter writer(&bytes_);
-  writer.number<uint64_t>(item.revision);
-  writer.number<uint64_t>(item.expires_ms);
-  writer.bytes(item.key);
-  writer.bytes(item.value);
+  FieldEncoder encoder(&bytes_);
+  kScanItemFields(encoder, item);
   ++count_;
 }
 
 Buffer ScanPageWriter::finish(bool more, bool withheld) {
-  std::string header;
-  WireWriter writer(&header);
-  writer.number<uint8_t>(flag(more, kMore) | flag(withheld, kWithheld));
-  writer.number(count_);
-  std::ranges::copy(header, bytes_.begin());
-  return buffer_of(bytes_);
+  std::ranges::copy(encode_fields(kScanPageHeadFields, more, withheld, count_), bytes_.begin());
+  return Buffer::copy_of(ByteView{bytes_.data(), bytes_.size()});
 }
 
 Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
@@ -170,21 +157,12 @@ Status encode_scan_page(const ScanItem* items, uint32_t count, bool more,
 }
 
 bool decode_scan_page(ByteView bytes, ScanPage* out) {
-  WireReader reader(bytes);
-  const uint8_t flags = reader.number<uint8_t>();
-  out->more = (flags & kMore) != 0;
-  out->withheld = (flags & kWithheld) != 0;
-  const uint32_t count = reader.number<uint32_t>();
+  FieldDecoder decoder(bytes);
+  uint32_t count = 0;
+  kScanPageHeadFields(decoder, out->more, out->withheld, count);
   out->items.reserve(std::min<uint64_t>(count, bytes.size / kPageItemBytes));
-  for (uint32_t i = 0; i < count && reader.ok(); ++i) {
-    KvItem item{};
-    item.revision = reader.number<uint64_t>();
-    item.expires_ms = reader.number<uint64_t>();
-    item.key = reader.bytes();
-    item.value = reader.bytes();
-    if (reader.ok()) out->items.push_back(item);
-  }
-  return reader.done() && flags <= (kMore | kWithheld) && (!out->withheld || count == 1);
+  decoder.list_to_end(out->items, kScanItemFields);
+  return decoder.done() && out->items.size() == count;
 }
 
 Status encode_scan_count(const ScanItem* items, uint32_t count, bool more,
@@ -197,19 +175,13 @@ Status encode_scan_count(const ScanItem* items, uint32_t count, bool more,
     if (record.expires_ms == 0 || visible.left(client_key(items[i]), record.expires_ms) != 0)
       ++keys;
   }
-  std::vector<uint8_t> bytes;
-  WireWriter writer(&bytes);
-  writer.number<uint32_t>(keys);
-  writer.bytes(more && count != 0 ? client_key(items[count - 1]) : ByteView{nullptr, 0});
-  *out = buffer_of(bytes);
+  const ByteView last = more && count != 0 ? client_key(items[count - 1]) : ByteView{nullptr, 0};
+  *out = Buffer::copy_of(encode_fields(kScanCountFields, ScanCount{keys, last}));
   return ok_status();
 }
 
 bool decode_scan_count(ByteView bytes, ScanCount* out) {
-  WireReader reader(bytes);
-  out->keys = reader.number<uint32_t>();
-  out->last = reader.bytes();
-  return reader.done();
+  return decode_fields(bytes, kScanCountFields, out);
 }
 
 }  // namespace grey::kv

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
+#include "layout/field_codec.h"
 #include "request/batch_read.h"
 #include "shard/txn_evaluation.h"
 
@@ -95,28 +96,24 @@ class FirstRead final : private BatchRead {
   bool met_lock_ = false;
 };
 
+constexpr auto kTxnReadFields = [](auto& codec, Is<TxnReadRequest> auto& request,
+                                   Is<ByteView> auto& program) {
+  codec(request.validates, request.result_bytes, request.position, request.valid_until);
+  codec.require(request.result_bytes <= kMaxResultBytes);
+  codec.rest(program);
+};
+
 }  // namespace
 
 Buffer encode_txn_read(const TxnReadRequest& request) {
-  std::vector<uint8_t> bytes;
-  WireWriter writer(&bytes);
-  writer.number(static_cast<uint8_t>(request.validates));
-  writer.number(request.result_bytes);
-  writer.number(request.position);
-  writer.number(request.valid_until);
-  writer.raw(encode_txn(request.program).view());
-  return buffer_from(bytes);
+  const Buffer program = encode_txn(request.program);
+  return Buffer::copy_of(encode_fields(kTxnReadFields, request, program.view()));
 }
 
 bool decode_txn_read(ByteView bytes, TxnReadRequest* out) {
-  WireReader reader(bytes);
-  out->validates = reader.number<uint8_t>() != 0;
-  out->result_bytes = reader.number<uint32_t>();
-  out->position = reader.number<uint64_t>();
-  out->valid_until = reader.number<uint64_t>();
-  const ByteView program = reader.rest();
-  return is_txn(program) && decode_txn(program, &out->program).ok() && out->program.only_reads() &&
-         out->result_bytes <= kMaxResultBytes;
+  ByteView program{};
+  return decode_fields(bytes, kTxnReadFields, out, &program) && is_txn(program) &&
+         decode_txn(program, &out->program).ok() && out->program.only_reads();
 }
 
 void serve_txn_read(RouteHost* host, ShardReplica* replica, Operation* operation,

@@ -1,88 +1,48 @@
 #include "request/watch_message.h"
 
 #include "grey/glue/prefix.h"
+#include "layout/field_codec.h"
 
 namespace grey::kv {
 namespace {
 
-constexpr unsigned kPageHasMore = 1;
-constexpr unsigned kPageCompacted = 2;
-constexpr unsigned kPageAreasFull = 4;
-constexpr HistoryPosition kNoArea = UINT64_MAX;
+constexpr auto kPollPartFields = [](auto& codec, Is<PollPart> auto& part) {
+  codec(part.area, part.prefix, part.after);
+  codec.require(part.prefix.starts_with(part.area));
+};
+
+constexpr auto kWatchReadFields = [](auto& codec, Is<WatchRead> auto& read) {
+  codec(read.area, read.filter.key, read.filter.is_prefix, read.after, read.until, read.wait_ms,
+        read.listed);
+  codec.require(read.filter.key.starts_with(read.area));
+  codec.list_to_end(read.parts, kPollPartFields, kMaxPollParts);
+};
+
+constexpr auto kWatchPageFields = [](auto& codec, Is<WatchPage> auto& page) {
+  codec.flags(page.more, page.compacted, page.areas_full);
+  codec(page.through, page.age_ms, page.waited_ms);
+  codec.optional(page.own_area);
+  codec.optional(page.catch_all_area);
+  codec(page.listed);
+  codec.list_to_end(page.sets, [](auto& item, auto& each) { item(each.position, each.set); });
+};
 
 }  // namespace
 
 Buffer encode_watch_read(const WatchRead& read) {
-  std::string bytes;
-  WireWriter writer(&bytes);
-  writer.text(read.area);
-  writer.text(read.filter.key);
-  writer.number(static_cast<uint8_t>(read.filter.is_prefix));
-  writer.number(read.after);
-  writer.number(read.until);
-  writer.number(read.wait_ms);
-  writer.text(read.listed);
-  for (const PollPart& part : read.parts) {
-    writer.text(part.area);
-    writer.text(part.prefix);
-    writer.number(part.after);
-  }
-  return Buffer::copy_of(bytes);
+  return Buffer::copy_of(encode_fields(kWatchReadFields, read));
 }
 
 bool decode_watch_read(ByteView bytes, WatchRead* out) {
-  WireReader reader(bytes);
-  out->area = reader.text();
-  out->filter = {std::string(reader.text()), reader.number<uint8_t>() != 0};
-  out->after = reader.number<uint64_t>();
-  out->until = reader.number<uint64_t>();
-  out->wait_ms = reader.number<uint32_t>();
-  out->listed = reader.text();
-  out->parts.clear();
-  if (reader.remaining() != 0) out->parts.reserve(kMaxPollParts);
-  while (reader.remaining() != 0 && out->parts.size() < kMaxPollParts) {
-    const PollPart part{reader.text(), reader.text(), reader.number<uint64_t>()};
-    if (!part.prefix.starts_with(part.area)) return false;
-    out->parts.push_back(part);
-  }
-  return reader.done() && out->filter.key.starts_with(out->area);
+  return decode_fields(bytes, kWatchReadFields, out);
 }
 
 Buffer encode_watch_page(const WatchPage& page) {
-  std::string bytes;
-  WireWriter writer(&bytes);
-  writer.number(static_cast<uint8_t>((page.more ? kPageHasMore : 0U) |
-                                     (page.compacted ? kPageCompacted : 0U) |
-                                     (page.areas_full ? kPageAreasFull : 0U)));
-  writer.number(page.through);
-  writer.number(page.age_ms);
-  writer.number(page.waited_ms);
-  writer.number(page.own_area.value_or(kNoArea));
-  writer.number(page.catch_all_area.value_or(kNoArea));
-  writer.text(page.listed);
-  for (const auto& [position, set] : page.sets) {
-    writer.number(position);
-    writer.bytes(set);
-  }
-  return Buffer::copy_of(bytes);
+  return Buffer::copy_of(encode_fields(kWatchPageFields, page));
 }
 
 bool decode_watch_page(ByteView bytes, WatchPage* out) {
-  WireReader reader(bytes);
-  *out = {};
-  const unsigned flags = reader.number<uint8_t>();
-  out->more = (flags & kPageHasMore) != 0;
-  out->compacted = (flags & kPageCompacted) != 0;
-  out->areas_full = (flags & kPageAreasFull) != 0;
-  out->through = reader.number<uint64_t>();
-  out->age_ms = reader.number<uint64_t>();
-  out->waited_ms = reader.number<uint64_t>();
-  for (auto* area : {&out->own_area, &out->catch_all_area}) {
-    if (const auto position = reader.number<uint64_t>(); position != kNoArea) *area = position;
-  }
-  out->listed = reader.text();
-  while (reader.remaining() != 0) out->sets.push_back({reader.number<uint64_t>(), reader.bytes()});
-  return reader.done();
+  return decode_fields(bytes, kWatchPageFields, out);
 }
 
 std::pair<std::string, std::string> key_range_of(const KeyFilter& filter) {

@@ -137,12 +137,9 @@ TEST_F(SplitJobTest, OnlyTheFirstPlansFork) {
   }
   EXPECT_THAT(fork_nodes, ElementsAre(3, 3, 0));
   for (const auto& [children, split] : cluster.state.splits) {
-    std::string bytes;
-    WireWriter writer(&bytes);
-    encode(split, &writer);
-    WireReader reader(view_of(bytes));
+    const std::string bytes = encode_fields(kSplitFields, split);
     Split decoded;
-    EXPECT_TRUE(decode(&reader, &decoded) && reader.done() && decoded == split);
+    EXPECT_TRUE(decode_fields(view_of(bytes), kSplitFields, &decoded) && decoded == split);
   }
 }
 

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "grey/common/base64.h"
-#include "grey/glue/crc32c.h"
+#include "layout/checksummed.h"
 #include "layout/slots.h"
 #include "layout/split_record.h"
 
@@ -77,8 +78,7 @@ std::string encode_watch_token(const WatchToken& token) {
     if (set != kEndOfEntry) write_varint(set, &bytes);
     previous = revision;
   }
-  writer.number(crc32c(view_of(bytes)));
-  std::string text = to_base64(bytes);
+  std::string text = to_base64(with_checksum(std::move(bytes)));
   text.erase(text.find_last_not_of('=') + 1);
   for (char& c : text) c = c == '+' ? '-' : c;
   for (char& c : text) c = c == '/' ? '_' : c;
@@ -91,11 +91,9 @@ bool decode_watch_token(std::string_view text, WatchToken* out) {
   std::ranges::replace(padded, '_', '/');
   padded.append((4 - padded.size() % 4) % 4, '=');
   const std::optional<std::string> bytes = from_base64(padded);
-  if (!bytes || bytes->size() < sizeof(uint32_t)) return false;
-  WireReader whole(view_of(*bytes));
-  const ByteView body = whole.raw(bytes->size() - sizeof(uint32_t));
-  WireReader reader(body);
-  if (whole.number<uint32_t>() != crc32c(body)) return false;
+  const std::optional<ByteView> body = bytes ? without_checksum(view_of(*bytes)) : std::nullopt;
+  if (!body) return false;
+  WireReader reader(*body);
   const auto version = reader.number<uint8_t>();
   *out = {reader.number<uint64_t>(), 0, {}};
   if (version == kWatchTokenVersion) {
