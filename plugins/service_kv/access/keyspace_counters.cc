@@ -58,7 +58,7 @@ Async<> KeyspaceCounters::check_keyspaces() {
 
 // A stale read does not wake a quiescent shard.
 Async<> KeyspaceCounters::forget_missing(uint32_t group, Names names) {
-  KeyspaceCall call{keyspace_verb("", kListKeyspaces),
+  KeyspaceCall call{keyspace_op::encode<keyspace_op::ListKeyspaces>(""),
                     router_->own_loop()->now_ns() + kCountedKeyspaceCheckNs, KvConsistency::stale};
   call.group = group;
   const KeyspaceReply* listing = co_await ask_keyspace(router_, std::move(call));

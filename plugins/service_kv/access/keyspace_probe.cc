@@ -79,7 +79,7 @@ Async<bool> gather_probe_facts(ClientContext* client, const KvProbeRequest& requ
       (report->access_mode != KvAccessMode::enforced || !client->rules_are_in_doubt(false));
   while (router->serving()) {
     KeyspaceCall call{
-        keyspace_verb(root, KvVersionedVerb::status),
+        keyspace_op::encode<keyspace_op::ReadStatus>(root),
         confirms ? request.confirm_until_ns : request.deadline_ns,
         confirms ? KvConsistency::linearizable : KvConsistency::stale,
         confirms && report->has(kKvHasTotals) && (request.flags & kKvProbeCreates) != 0,

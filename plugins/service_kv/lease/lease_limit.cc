@@ -6,7 +6,7 @@
 
 #include "layout/keyspace_levels.h"
 #include "request/router.h"
-#include "shard/versioned/keyspace_command.h"
+#include "shard/versioned/keyspace_ops.h"
 #include "shard/versioned/keyspace_reply.h"
 
 namespace grey::kv {
@@ -57,9 +57,8 @@ bool LeaseLimit::is_census_due() const {
 
 // A stale read leaves a quiescent shard asleep. One that does not respond keeps its last count.
 Async<> LeaseLimit::count_leases(uint32_t group) {
-  KvVersionedOperation list{};
-  list.verb = kListKeyspaces;
-  InternalCall call{OperationKind::keyspace_read, group, encode_keyspace_command("", {&list, 1}),
+  InternalCall call{OperationKind::keyspace_read, group,
+                    keyspace_op::encode<keyspace_op::ListKeyspaces>(""),
                     router_->own_loop()->now_ns() + kCensusTimeoutNs};
   call.consistency = KvConsistency::stale;
   const ShardReply read = co_await router_->calls()->ask_shard(std::move(call));

@@ -91,7 +91,8 @@ bool is_keyspace_poll_due(RouteHost* host, ShardReplica* replica, Operation* ope
   if (poll.keyspace_generation != replica->machine()->keyspaces().generation()) return true;
   KeyspaceCommand command;
   if (!decode_keyspace_command(operation->payload.view(), &command)) return true;
-  const uint64_t end_ns = poll.since_ns + command.first().limit * kNsPerMs;
+  const uint64_t wait_ms = keyspace_op::as<keyspace_op::ReadChanges>(command.first()).wait_ms;
+  const uint64_t end_ns = poll.since_ns + wait_ms * kNsPerMs;
   if (now_ns >= end_ns) return true;
   poll.wake_ns = end_ns;
   return false;

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "shard/txn_steps.h"
-#include "shard/versioned/keyspace_command.h"
+#include "shard/versioned/keyspace_ops.h"
 
 namespace grey::kv {
 namespace {
@@ -16,7 +16,8 @@ bool begins_import(ByteView payload) {
   KeyspaceCommand command;
   const size_t mark_bytes = 1;  // between the root and the cursor
   return decode_keyspace_command(payload, &command) &&
-         command.first().key.size <= command.root.size() + mark_bytes;
+         keyspace_op::as<keyspace_op::Clear>(command.first()).cursor.size <=
+             command.root.size() + mark_bytes;
 }
 
 }  // namespace

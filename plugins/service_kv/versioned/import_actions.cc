@@ -14,22 +14,13 @@
 namespace grey::kv {
 namespace {
 
-Buffer import_verb(const KeyspaceAction& keyspace, KvVersionedVerb verb, int64_t fence,
-                   int64_t number, std::string_view key = "") {
-  KvVersionedOperation operation{};
-  operation.verb = verb;
-  operation.lease = fence;
-  operation.number = number;
-  operation.key = view_of(key);
-  return encode_keyspace_command(keyspace.root(), {&operation, 1});
-}
-
 Async<Document> clear_for_import(const KeyspaceAction& keyspace, int64_t fence,
                                  std::string cursor) {
   const uint64_t until_ns = keyspace.now_ns() + kDeletionStepsNs;
   const KeyspaceReply* reply = nullptr;
   do {
-    reply = co_await keyspace.ask(import_verb(keyspace, kClearKeyspace, fence, 0, cursor));
+    const keyspace_op::Clear clear{fence, view_of(cursor)};
+    reply = co_await keyspace.ask(keyspace_op::encode(keyspace.root(), clear));
     if (reply->code != KvCode::ok) co_return keyspace_error(*reply);
     cursor = string_of(reply->items.front().key);
     fence = import_fence(reply->state.status.compacted);
@@ -95,8 +86,10 @@ HandlerResult decide_import(const RouterShared& shared, const KeyspaceAction& ke
     return bad_request(
         R"("step" must be "check", "begin", "clear", or "end" with a "revision" from 1 to 2^60)");
   }
-  const Buffer command = step == "begin" ? keyspace_verb(keyspace.root(), kBeginImport)
-                                         : import_verb(keyspace, kEndImport, *fence, revision);
+  const Buffer command =
+      step == "begin"
+          ? keyspace_op::encode<keyspace_op::BeginImport>(keyspace.root())
+          : keyspace_op::encode(keyspace.root(), keyspace_op::EndImport{*fence, revision});
   return PlannedChange{.finish = [=](bool) { return change_import_phase(keyspace, command); }};
 }
 

@@ -21,31 +21,28 @@ const char* imported_ttl_problem(const Router& router, int64_t ttl_s) {
 }
 
 const char* read_imported_lease(const Router& router, const action::ImportedLease& lease,
-                                KvVersionedOperation* out) {
+                                keyspace_op::Grant* out) {
   const int64_t ttl_s = lease.ttl_s.value;
-  out->verb = KvVersionedVerb::grant;
   out->lease = lease.id.value;
   if (out->lease == 0 || ttl_s < 1) return R"(a lease needs an "id" and a positive "ttl_s")";
   if (const char* problem = imported_ttl_problem(router, ttl_s)) return problem;
-  out->number = ttl_s * kMsPerSecond;
-  if (lease.start) out->flags = kKvKeepLease;
+  out->ttl_ms = ttl_s * kMsPerSecond;
+  out->starts_ttl = lease.start;
   return nullptr;
 }
 
 const char* read_imported_item(const action::ImportedItem& item, std::deque<std::string>* bytes,
-                               KvVersionedOperation* out) {
+                               KvVersionedItem* out) {
   std::optional<std::string> key = from_base64(item.key);
   std::optional<std::string> value = item.value ? from_base64(*item.value) : "";
   if (!key || key->empty() || !value) return R"(an item needs a "key" and a "value" in base64)";
-  out->verb = KvVersionedVerb::put;
   out->key = view_of(bytes->emplace_back(std::move(*key)));
   out->value = view_of(bytes->emplace_back(std::move(*value)));
-  out->min_create_revision = item.create_revision.value;
-  out->min_mod_revision = item.mod_revision.value;
-  out->number = item.version.value;
+  out->create_revision = item.create_revision.value;
+  out->mod_revision = item.mod_revision.value;
+  out->version = item.version.value;
   out->lease = number_or_zero(item.lease);
-  if (out->number > 0 && out->min_create_revision > 0 &&
-      out->min_mod_revision >= out->min_create_revision) {
+  if (out->version > 0 && out->create_revision > 0 && out->mod_revision >= out->create_revision) {
     return nullptr;
   }
   return R"(an item needs a positive "version", "create_revision" and "mod_revision")";
@@ -80,30 +77,28 @@ std::string encode_import_batch(const RouterShared& shared, const Router& router
                                 Buffer* out) {
   const std::optional<int64_t> fence = import_fence_of(batch.compacted_revision);
   if (!fence) return kBadImportFence;
-  if (batch.leases.size() + batch.items.size() >= kMaxVersionedOperations) {
-    return "more than 4095 leases and items";
-  }
-  std::vector<KvVersionedOperation> operations(1);
+  const size_t count = batch.leases.size() + batch.items.size();
+  if (count >= kMaxVersionedOperations) return "more than 4095 leases and items";
+  std::vector<KvVersionedOperation> operations = {
+      to_operation(keyspace_op::ImportItems{*fence, static_cast<uint32_t>(count)})};
   for (const action::ImportedLease& lease : batch.leases) {
-    KvVersionedOperation& operation = operations.emplace_back();
     // Other clients' leases must not stop a restore that has already erased the keyspace.
-    operation.limit = batch.restore ? UINT64_MAX : shared.max_leases;
-    const char* problem = read_imported_lease(router, lease, &operation);
-    if (!problem) problem = keyspace_size_problem(router, root, operation);
-    if (problem) return "lease " + std::to_string(operation.lease) + ": " + problem;
+    keyspace_op::Grant grant{.max_leases = batch.restore ? UINT64_MAX : shared.max_leases};
+    const char* problem = read_imported_lease(router, lease, &grant);
+    operations.push_back(to_operation(grant));
+    if (!problem) problem = keyspace_size_problem(router, root, operations.back());
+    if (problem) return "lease " + std::to_string(grant.lease) + ": " + problem;
   }
   std::deque<std::string> bytes;
   for (const action::ImportedItem& item : batch.items) {
-    KvVersionedOperation& operation = operations.emplace_back();
-    const char* problem = read_imported_item(item, &bytes, &operation);
-    if (!problem) problem = keyspace_size_problem(router, root, operation);
+    keyspace_op::ImportedKey key;
+    const char* problem = read_imported_item(item, &bytes, &key.item);
+    operations.push_back(to_operation(key));
+    if (!problem) problem = keyspace_size_problem(router, root, operations.back());
     if (!problem) continue;
     return "the key that begins with " + item.key.substr(0, kNamedKeyCharacters) +
            " in base64: " + problem;
   }
-  operations.front().lease = *fence;
-  operations.front().verb = kImportItems;
-  operations.front().then_count = static_cast<uint32_t>(operations.size() - 1);
   *out = encode_keyspace_command(root, operations);
   return "";
 }

@@ -20,7 +20,7 @@ inline int64_t number_or_zero(std::optional<LongInteger> number) {
   return number ? number->value : 0;
 }
 
-// The `lease` of an import verb; 0 without a revision, and nothing for an invalid one.
+// The fence of an import verb; 0 without a revision, and nothing for an invalid one.
 std::optional<int64_t> import_fence_of(std::optional<LongInteger> compacted_revision);
 
 // Why an import with these sizes would fail, or "".

@@ -19,8 +19,8 @@ struct KeyInterval {
     if (range_end.size == 1 && range_end.data[0] == 0) end.clear();
   }
 
-  // The reverse of the constructor. The operation borrows the keys.
-  void write_to(KvVersionedOperation* operation) const {
+  // The reverse of the constructor. The operation borrows the keys as its `key` and `end`.
+  void write_to(auto* operation) const {
     constexpr std::string_view kNoEnd{"\0", 1};
     operation->key = view_of(start);
     // The empty key alone also has the end "\0".

@@ -70,7 +70,7 @@ Async<std::optional<Document>> list_keyspaces_of_cluster(
     }
   };
   Scope shards(router->calls());
-  KeyspaceCall call{keyspace_verb("", kListKeyspaces), deadline_ns};
+  KeyspaceCall call{keyspace_op::encode<keyspace_op::ListKeyspaces>(""), deadline_ns};
   for (const uint32_t group : router->map().live()) {
     call.group = group;
     shards.spawn(ask_keyspace(router, call), add);
@@ -82,7 +82,7 @@ Async<std::optional<Document>> list_keyspaces_of_cluster(
 Async<std::optional<Document>> create_named_keyspace(const KeyspaceAction& keyspace,
                                                      boost::json::object* out) {
   const KeyspaceReply* reply =
-      co_await keyspace.ask(keyspace_verb(keyspace.root(), kCreateKeyspace));
+      co_await keyspace.ask(keyspace_op::encode<keyspace_op::Create>(keyspace.root()));
   if (reply->code != KvCode::ok) co_return keyspace_error(*reply);
   *out = keyspace.describe(reply->state);
   (*out)["created"] = reply->results.front().more != 0;
@@ -94,11 +94,11 @@ Async<std::optional<Document>> delete_named_keyspace(const KeyspaceAction& keysp
                                                      boost::json::object* out) {
   const uint64_t until_ns = keyspace.now_ns() + kDeletionStepsNs;
   const KeyspaceReply* reply =
-      co_await keyspace.ask(keyspace_verb(keyspace.root(), kDeleteKeyspace));
+      co_await keyspace.ask(keyspace_op::encode<keyspace_op::Delete>(keyspace.root()));
   if (reply->code != KvCode::ok) co_return keyspace_error(*reply);
   bool is_deleting = reply->state.phase == KeyspacePhase::deleting;
   while (is_deleting && keyspace.now_ns() < until_ns) {
-    reply = co_await keyspace.ask(keyspace_verb(keyspace.root(), kTrimKeyspace));
+    reply = co_await keyspace.ask(keyspace_op::encode<keyspace_op::Trim>(keyspace.root()));
     if (reply->code != KvCode::ok && reply->code != kNoKeyspace) break;
     is_deleting = reply->state.phase == KeyspacePhase::deleting;
   }

@@ -190,7 +190,8 @@ Async<> run_keyspace_call(Router* router, KeyspaceCall call, KeyspaceDone done) 
     KeyspaceReply reply;
     if (!reply.decode(sent->value)) co_return fail(KvCode::internal, "");
     if (reply.code == kNoKeyspace && std::exchange(call.creates_keyspace, false)) {
-      KeyspaceCall create{keyspace_verb(attempts.root(), kCreateKeyspace), call.deadline_ns};
+      KeyspaceCall create{keyspace_op::encode<keyspace_op::Create>(attempts.root()),
+                          call.deadline_ns};
       const KeyspaceReply* created = co_await ask_keyspace(router, std::move(create));
       // The client's own request has had no effect.
       if (created->code == KvCode::unknown_outcome) co_return fail(KvCode::no_quorum, "");
@@ -228,13 +229,6 @@ Async<const KeyspaceReply*> ask_keyspace(Router* router, KeyspaceCall call) {
   Awaited<const KeyspaceReply*> replied;
   call_keyspace(router, std::move(call), [&](const KeyspaceReply& reply) { replied.set(&reply); });
   co_return co_await replied;
-}
-
-Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number) {
-  KvVersionedOperation operation{};
-  operation.verb = verb;
-  operation.number = number;
-  return encode_keyspace_command(root, {&operation, 1});
 }
 
 bool has_keyspace_extensions(const Router& router) {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "request/router.h"
-#include "shard/versioned/keyspace_command.h"
+#include "shard/versioned/keyspace_ops.h"
 #include "shard/versioned/keyspace_reply.h"
 
 namespace grey::kv {
@@ -32,9 +32,6 @@ using KeyspaceDone = std::function<void(const KeyspaceReply&)>;
 void call_keyspace(Router* router, KeyspaceCall call, KeyspaceDone done);
 // For a job, which must await it at once. The reply is borrowed until the job suspends again.
 Async<const KeyspaceReply*> ask_keyspace(Router* router, KeyspaceCall call);
-
-// A command of one operation without keys.
-Buffer keyspace_verb(std::string_view root, KvVersionedVerb verb, int64_t number = 0);
 
 // Whether the cluster is at kKeyspaceExtensionsLevel.
 bool has_keyspace_extensions(const Router& router);

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "grey/glue/mark.h"
-#include "shard/versioned/change_read.h"
 #include "versioned/keyspace_watch.h"
 
 namespace grey::kv {
@@ -95,14 +94,13 @@ Async<> KeyspaceFeed::release_when_due() {
 
 Async<const KeyspaceReply*> KeyspaceFeed::send(const Read& read, bool is_poll) {
   const KeyInterval all_keys;
-  KvVersionedOperation operation{};
-  operation.verb = kReadChanges;
-  operation.flags = kReadsCompacted | (read.with_previous ? uint32_t{kKvWithItems} : 0);
-  (read.keys ? *read.keys : all_keys).write_to(&operation);
-  operation.number = read.after;
-  operation.lease = static_cast<int64_t>(keyspace_id_);
-  operation.limit = is_poll ? kFeedWaitMs : 0;
-  KeyspaceCall call{encode_keyspace_command(root_, {&operation, 1}),
+  keyspace_op::ReadChanges changes{.keyspace_id = keyspace_id_,
+                                   .after = read.after,
+                                   .wait_ms = is_poll ? kFeedWaitMs : 0,
+                                   .with_previous = read.with_previous,
+                                   .reads_compacted = true};
+  (read.keys ? *read.keys : all_keys).write_to(&changes);
+  KeyspaceCall call{keyspace_op::encode(root_, changes),
                     now_ns() + (is_poll ? kFeedTimeoutNs : kDefaultTimeoutNs)};
   return ask_keyspace(router_, std::move(call));
 }

@@ -43,14 +43,11 @@ Async<> KeyspaceFeed::skip_unchanged_history(uint64_t number) {
   while (overtaken_.contains(number)) {
     const auto watch = watches_.at(number)->shared_from_this();
     Follower* follower = watch->follower();
-    KvVersionedOperation operation{};
-    operation.verb = kSkipUnchanged;
-    operation.flags = follower->wants_previous ? uint32_t{kKvWithItems} : 0;
-    watch->keys().write_to(&operation);
-    operation.number = follower->after + 1;
-    operation.lease = static_cast<int64_t>(keyspace_id_);
-    KeyspaceCall call{encode_keyspace_command(root_, {&operation, 1}),
-                      now_ns() + kDefaultTimeoutNs};
+    keyspace_op::SkipUnchanged skip{.keyspace_id = keyspace_id_,
+                                    .from = follower->after + 1,
+                                    .with_previous = follower->wants_previous};
+    watch->keys().write_to(&skip);
+    KeyspaceCall call{keyspace_op::encode(root_, skip), now_ns() + kDefaultTimeoutNs};
     const KeyspaceReply* reply = co_await ask_keyspace(router_, std::move(call));
     note_reply(*reply);
     if (!overtaken_.contains(number)) break;

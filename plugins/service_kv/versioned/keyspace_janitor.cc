@@ -133,7 +133,8 @@ class KeyspaceJanitor::LoopJanitor {
 
   Async<> visit_shard(uint32_t group) {
     visits_[group].is_running = true;
-    const KeyspaceReply* listing = co_await ask(group, keyspace_verb("", kListKeyspaces));
+    const KeyspaceReply* listing =
+        co_await ask(group, keyspace_op::encode<keyspace_op::ListKeyspaces>(""));
     if (listing) co_await maintain(group, *listing);
     visits_[group].is_running = false;
   }
@@ -170,7 +171,8 @@ class KeyspaceJanitor::LoopJanitor {
   Async<> build_index(uint32_t group, std::string root) {
     Visit& visit = visits_[group];
     do {
-      const KeyspaceReply* reply = co_await ask(group, keyspace_verb(root, kExtendKeyIndex));
+      const KeyspaceReply* reply =
+          co_await ask(group, keyspace_op::encode<keyspace_op::ExtendKeyIndex>(root));
       if (!reply || reply->results.front().more == 0) co_return;
     } while (loop()->now_ns() < visit.started_ns + kJanitorPeriodNs * 3 / 4);
     // The next visit continues, so that the history is trimmed in between.
@@ -178,12 +180,10 @@ class KeyspaceJanitor::LoopJanitor {
   }
 
   Async<> trim(uint32_t group, std::string root) {
-    KvVersionedOperation operation{};
-    operation.verb = kTrimKeyspace;
-    operation.number = static_cast<int64_t>(visits_[group].is_by_leader() ? retention_ms_ : 0);
+    const auto retention_ms =
+        static_cast<int64_t>(visits_[group].is_by_leader() ? retention_ms_ : 0);
     while (true) {
-      operation.limit = wall_ms();
-      const Buffer command = encode_keyspace_command(root, {&operation, 1});
+      const Buffer command = keyspace_op::encode(root, keyspace_op::Trim{retention_ms, wall_ms()});
       const KeyspaceReply* reply = co_await ask(group, command, history_limit(root));
       if (!reply || reply->results.front().more == 0) co_return;
     }

@@ -26,7 +26,11 @@ Async<> grant_keyspace_lease(Router* router, LeaseLimit* limit, KeyspaceCall cal
     const uint32_t group =
         router->map().group_of(view_of(keyspace_command_head(call.command.view()).root));
     const uint64_t leases = limit->of(group);
-    const auto set_limit = [leases](KvVersionedOperation* grant) { grant->limit = leases; };
+    const auto set_limit = [leases](KvVersionedOperation* operation) {
+      auto grant = keyspace_op::as<keyspace_op::Grant>(*operation);
+      grant.max_leases = leases;
+      *operation = to_operation(grant, *operation);
+    };
     KeyspaceCall limited = with_changed_operation(call, set_limit);
     const KeyspaceReply* reply = co_await ask_keyspace(router, std::move(limited));
     if (reply->code == KvCode::ok) limit->count_grant(group);
@@ -48,8 +52,9 @@ Async<> inspect_keyspace_lease(Router* router, KeyspaceCall call, KeyspaceDone d
   if (inspected->code != KvCode::ok) co_return done(*inspected);
   const KvVersionedResult lease = inspected->results.front();
 
-  KeyspaceCall listing = with_changed_operation(
-      call, [](KvVersionedOperation* inspect) { inspect->verb = kListLeaseKeys; });
+  KeyspaceCall listing = with_changed_operation(call, [](KvVersionedOperation* inspect) {
+    *inspect = to_operation(keyspace_op::ListLeaseKeys{inspect->lease}, *inspect);
+  });
   const KeyspaceReply* listed = co_await ask_keyspace(router, std::move(listing));
   KeyspaceReply reply;
   if (listed->code != KvCode::ok || !reply.decode(listed->bytes)) co_return done(*listed);

@@ -65,7 +65,7 @@ void KeyspaceWatch::start(KeyspaceFeeds* feeds, WatchGuard guard) {
     return open(feed, feed->status());
   }
   call_keyspace(router,
-                {keyspace_verb(root_, KvVersionedVerb::status), deadline_ns_,
+                {keyspace_op::encode<keyspace_op::ReadStatus>(root_), deadline_ns_,
                  KvConsistency::linearizable, (flags_ & kKvCreateKeyspace) != 0},
                 [this, self](const KeyspaceReply& reply) {
                   if (!feeds_) return;

@@ -38,25 +38,22 @@ Async<> erase_range_in_steps(Router* router, KeyspaceCall whole, KeyspaceCommand
   const std::string root(command.root);
   std::string next(text_of(command.first().key).substr(root.size() + 1));
   const std::string end = client_range_end(root, text_of(command.first().end));
-  KvVersionedOperation erase{};
-  erase.verb = kEraseStep;
-  erase.end = view_of(end);
-  erase.number = reply->state.status.revision;
-  erase.min_mod_revision = reply->state.status.revision;  // later that of the last step
-  erase.lease = static_cast<int64_t>(reply->state.id);
+  keyspace_op::EraseStep step{.keyspace_id = reply->state.id,
+                              .started_at = reply->state.status.revision,
+                              .previous_step = reply->state.status.revision,
+                              .end = view_of(end)};
 
   uint64_t progress_ns = scope->now_ns();
   uint64_t deleted = 0;
   bool is_in_doubt = false;  // about the number of deleted keys
   while (true) {
-    erase.key = view_of(next);
-    KeyspaceCall call{encode_keyspace_command(root, {&erase, 1}),
-                      scope->now_ns() + kDefaultTimeoutNs};
+    step.key = view_of(next);
+    KeyspaceCall call{keyspace_op::encode(root, step), scope->now_ns() + kDefaultTimeoutNs};
     call.limits = {kEraseStepBytes, whole.limits.history_bytes};
     reply = co_await ask_keyspace(router, std::move(call));
     if (reply->code == KvCode::ok) {
       progress_ns = scope->now_ns();
-      erase.min_mod_revision = reply->state.status.revision;
+      step.previous_step = reply->state.status.revision;
       deleted += reply->results.front().count;
       if (reply->results.front().more == 0) break;
       next = string_of(reply->items.front().key) + '\0';

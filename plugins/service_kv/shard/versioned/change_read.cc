@@ -15,7 +15,7 @@ constexpr uint64_t kEventPageScannedBytes = 16 << 20;
 // From this size on, it ends instead of scanning another of the engine's pages.
 constexpr uint64_t kSmallEventPageBytes = 256 << 10;
 
-bool selects_key(const KvVersionedOperation& range, std::string_view key) {
+bool selects_key(const keyspace_op::ReadChanges& range, std::string_view key) {
   if (range.end.size == 0) return key == text_of(range.key);
   return key >= text_of(range.key) && key < text_of(range.end);
 }
@@ -28,7 +28,8 @@ Async<> report_change(KeyspaceRun* run, const ChangeKey& change, const std::stri
   item.mod_revision = change.revision;
   run->reply.add(item);
   std::string bytes;
-  if (header.replaces && item.version != 1 && (run->command.first().flags & kKvWithItems) != 0) {
+  const bool with_previous = run->arguments<keyspace_op::ReadChanges>().with_previous;
+  if (header.replaces && item.version != 1 && with_previous) {
     const std::string key = old_version_key(change.key, change.revision);
     co_await run->get(key, kWholeValue, &bytes);
   }
@@ -38,14 +39,14 @@ Async<> report_change(KeyspaceRun* run, const ChangeKey& change, const std::stri
 // Sets `first_key` to the engine key of the first change if the reply has every change of
 // consecutive revisions, and clears it otherwise. An import leaves a gap.
 Async<> report_changes(KeyspaceRun* run, KvVersionedResult* result, std::string* first_key) {
-  const KvVersionedOperation& operation = run->command.first();
+  const auto read = run->arguments<keyspace_op::ReadChanges>();
   const std::string_view root = run->command.root;
-  ScanSpan span{change_bound(root, operation.number + 1), change_bound(root, result->revision + 1),
+  ScanSpan span{change_bound(root, read.after + 1), change_bound(root, result->revision + 1),
                 kEventPageChanges};
   ScannedRecords page;
   uint64_t changes = 0;
   uint64_t scanned_bytes = 0;
-  int64_t revision = operation.number;
+  int64_t revision = read.after;
   while (span.start < span.end && result->more == 0) {
     co_await run->scan_page(span, &page);
     if (changes == 0 && !page.records.empty() && page.records.front().key.starts_with(span.start)) {
@@ -68,7 +69,7 @@ Async<> report_changes(KeyspaceRun* run, KvVersionedResult* result, std::string*
       }
       if (change.revision > revision + 1) first_key->clear();
       revision = change.revision;
-      if (selects_key(operation, change.key)) co_await report_change(run, change, record.value);
+      if (selects_key(read, change.key)) co_await report_change(run, change, record.value);
     }
   }
   if (revision != result->revision) first_key->clear();
@@ -82,13 +83,13 @@ bool is_intact(const KeyspaceRun& run, int64_t revision) {
 }  // namespace
 
 Async<> read_changes(KeyspaceRun* run, KvVersionedResult* result) {
-  const KvVersionedOperation& operation = run->command.first();
-  const int64_t first = operation.number + 1;
-  const bool reads_compacted = (operation.flags & kReadsCompacted) != 0 &&
-                               first >= run->state.trimmed && is_intact(*run, first);
-  if (static_cast<uint64_t>(operation.lease) != run->state.id) run->refuse(kNoKeyspace);
+  const auto read = run->arguments<keyspace_op::ReadChanges>();
+  const int64_t first = read.after + 1;
+  const bool reads_compacted =
+      read.reads_compacted && first >= run->state.trimmed && is_intact(*run, first);
+  if (read.keyspace_id != run->state.id) run->refuse(kNoKeyspace);
   if (!reads_compacted) run->require_history(first);
-  result->revision = std::max(operation.number, run->state.status.revision);
+  result->revision = std::max(read.after, run->state.status.revision);
   if (first > run->state.status.revision || run->is_stopped()) co_return;
   std::string first_key;
   co_await report_changes(run, result, &first_key);

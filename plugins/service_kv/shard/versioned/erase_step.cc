@@ -10,8 +10,8 @@ namespace {
 
 // Where a page ends differs between replicas, so it stops by its own count.
 Async<> read_erase_step(KeyspaceRun* run, std::vector<EngineRecord>* records, bool* is_full) {
-  const KvVersionedOperation& range = run->command.first();
-  ScanSpan span{data_record_key(text_of(range.key)), data_record_key(text_of(range.end)),
+  const auto step = run->arguments<keyspace_op::EraseStep>();
+  ScanSpan span{data_record_key(text_of(step.key)), data_record_key(text_of(step.end)),
                 kEraseStepKeys};
   ScannedRecords page;
   uint64_t bytes = 0;
@@ -30,10 +30,10 @@ Async<> read_erase_step(KeyspaceRun* run, std::vector<EngineRecord>* records, bo
 }  // namespace
 
 Async<> run_erase_step(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
-  const KvVersionedOperation& range = run->command.first();
-  if (static_cast<uint64_t>(range.lease) != run->state.id) run->refuse(kNoKeyspace);
+  const auto step = run->arguments<keyspace_op::EraseStep>();
+  if (step.keyspace_id != run->state.id) run->refuse(kNoKeyspace);
   // A restore brings back keys with old revisions, and compacts everything before.
-  if (run->state.status.compacted > range.min_mod_revision) run->refuse(kRevisionCompacted);
+  if (run->state.status.compacted > step.previous_step) run->refuse(kRevisionCompacted);
   std::vector<EngineRecord> records;
   bool is_full = false;
   co_await read_erase_step(run, &records, &is_full);
@@ -44,7 +44,7 @@ Async<> run_erase_step(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResu
     run->reply.add(last);
   }
   std::erase_if(records, [&](const EngineRecord& record) {
-    return run->version_of(record.value).item.mod_revision > range.number;
+    return run->version_of(record.value).item.mod_revision > step.started_at;
   });
   if (run->is_stopped()) co_return;
   for (const EngineRecord& record : records) {

@@ -25,38 +25,21 @@ inline constexpr uint64_t kMaxEntryBytes = 32 << 20;
 // Of a read's result, which must fit into a peer frame.
 inline constexpr uint64_t kMaxKeyspaceResultBytes = 48 << 20;
 
-// The service's own verbs.
-inline constexpr KvVersionedVerb kCreateKeyspace{64};  // `more`: it was missing
-// Starts a deletion, and continues like a trim.
+// The service's own verbs. Their arguments and effects are in keyspace_ops.h.
+inline constexpr KvVersionedVerb kCreateKeyspace{64};
 inline constexpr KvVersionedVerb kDeleteKeyspace{65};
-// Compacts what is older than `number` ms, if that is not 0, and erases some garbage. `limit` is
-// the sender's wall clock in ms, or 0. `more`: there is more to do.
 inline constexpr KvVersionedVerb kTrimKeyspace{66};
 inline constexpr KvVersionedVerb kBeginImport{67};
-// Its branch has grants, and puts whose `number` and minimum revisions are those of the item. A
-// grant with kKvKeepLease starts the TTL of an imported lease.
 inline constexpr KvVersionedVerb kImportItems{68};
-inline constexpr KvVersionedVerb kEndImport{69};  // the keyspace continues above `number`
-// The events of the keyspace with the id `lease` after the revision `number`, as pairs of items.
-// If there are none, it waits up to `limit` ms. The result's revision is where they end.
+inline constexpr KvVersionedVerb kEndImport{69};
 inline constexpr KvVersionedVerb kReadChanges{70};
-// Of one shard, without a root. Each item has a name and a state, and version 1 if its key index is
-// complete. `count` is the number of all leases of the shard.
 inline constexpr KvVersionedVerb kListKeyspaces{71};
-// The others need kKeyspaceLimitsLevel.
+// These need kKeyspaceLimitsLevel.
 inline constexpr KvVersionedVerb kListLeaseKeys{72};
-// In the keyspace with the id `lease`, deletes the first keys of a range, except those that have
-// changed after the revision `number`. With `more`, the item is the last key that it has visited.
-// It is refused if `min_mod_revision`, the revision of the step before, is compacted.
 inline constexpr KvVersionedVerb kEraseStep{73};
-inline constexpr KvVersionedVerb kExtendKeyIndex{74};  // `more`: it is still incomplete
-// Begins an import that replaces a keyspace, and erases some of its leases and of its keys from
-// `key` on. `more`: there are more, from the key of the item on. See import_fence().
+inline constexpr KvVersionedVerb kExtendKeyIndex{74};
 inline constexpr KvVersionedVerb kClearKeyspace{75};
-
-// This needs kKeyspaceExtensionsLevel. In the keyspace with the id `lease`, it finds the last
-// revision up to which a range has not changed since before the revision `number`, which Grey has
-// compacted. It is refused as compacted if a change may have been erased.
+// This needs kKeyspaceExtensionsLevel.
 inline constexpr KvVersionedVerb kSkipUnchanged{76};
 
 // From kKeyspaceExtensionsLevel on, these replace the limits of grey/kv_versioned.h. A value and

@@ -83,9 +83,9 @@ Async<> erase_compacted(KeyspaceRun* run, KeyspaceWriter* writer, bool* more) {
   writer->touch();
   const uint64_t now_ms = writer->context().entry->timestamp_ms;
   // After a leader's clock was ahead, the log's timestamps stall, and no change would grow old.
-  const KvVersionedOperation& operation = run->command.first();
-  const bool spares = run->command.limits && (operation.verb == KvVersionedVerb::compact ||
-                                              now_ms < operation.limit + kSparedChangeMs);
+  const bool spares = run->command.limits &&
+                      (run->command.first().verb == KvVersionedVerb::compact ||
+                       now_ms < run->arguments<keyspace_op::Trim>().wall_ms + kSparedChangeMs);
   for (const EngineRecord& change : changes.records) {
     state.trimmed = decode_change_key(root, change.key).revision;
     const uint64_t then_ms = header_of_change(change).timestamp_ms;

@@ -136,17 +136,17 @@ Async<> require_lease_scope(KeyspaceRun* run, const LeaseId& id) {
   }
 }
 
-Async<> grant_lease(KeyspaceRun* run, const ApplyContext& context,
-                    const KvVersionedOperation& grant, uint64_t grace_ms, KvCode* code) {
+Async<> grant_lease(KeyspaceRun* run, const ApplyContext& context, const keyspace_op::Grant& grant,
+                    uint64_t grace_ms, KvCode* code) {
   const std::string_view root = run->command.root;
   LeaseId existing{};
   co_await look_up_alias(run, grant.lease, &existing);
-  const auto ttl_ms = static_cast<uint64_t>(grant.number);
+  const auto ttl_ms = static_cast<uint64_t>(grant.ttl_ms);
   const LeaseId id = keyspace_lease_id(root, grant.lease, ttl_ms);
   LeaseEdits leases(context.batch, context.keys);
   leases.add(id);
   co_await load_leases(run, &leases);
-  *code = leases.stored_count() < grant.limit ? KvCode::ok : KvCode::busy;
+  *code = leases.stored_count() < grant.max_leases ? KvCode::ok : KvCode::busy;
   if (existing != kNoLease || leases.at(id)) *code = kLeaseExists;
   if (run->is_stopped() || *code != KvCode::ok) co_return;
   // Stamps are rounded up, which must not shorten a lease.
@@ -173,9 +173,10 @@ Async<> run_lease_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResu
   result->lease = operation.lease;
   if (operation.verb == KvVersionedVerb::grant) {
     KvCode code = KvCode::ok;
-    co_await grant_lease(run, context, operation, 0, &code);
+    const auto grant = run->arguments<keyspace_op::Grant>();
+    co_await grant_lease(run, context, grant, 0, &code);
     run->refuse(code);
-    result->ttl_ms = result->remaining_ms = static_cast<uint64_t>(operation.number);
+    result->ttl_ms = result->remaining_ms = static_cast<uint64_t>(grant.ttl_ms);
     co_return;
   }
   LeaseId id{};
@@ -232,7 +233,8 @@ Async<> renew_leases(KeyspaceRun* run, const ApplyContext& context) {
 
 Async<> list_lease_keys(KeyspaceRun* run) {
   LeaseId id{};
-  co_await look_up_alias(run, run->command.first().lease, &id);
+  const int64_t alias = run->arguments<keyspace_op::ListLeaseKeys>().lease;
+  co_await look_up_alias(run, alias, &id);
   if (id == kNoLease) run->refuse(kNoKeyspaceLease);
   const std::string start = attachment_key(id, view_of(run->command.root)) + kKeyMark;
   ScanSpan span{start, behind_prefix(start), kWalkPageKeys, 0};

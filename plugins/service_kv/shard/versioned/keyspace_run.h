@@ -11,8 +11,8 @@
 #include "runtime/async.h"
 #include "shard/apply_batch.h"
 #include "shard/txn_table.h"
-#include "shard/versioned/keyspace_command.h"
 #include "shard/versioned/keyspace_keys.h"
+#include "shard/versioned/keyspace_ops.h"
 #include "shard/versioned/keyspace_reply.h"
 
 namespace grey::kv {
@@ -63,6 +63,12 @@ class KeyspaceRun {
   Async<> load_state(KeyspaceState* out);
   // For a live run after a read at `revision`: sets `latest`, or refuses if that is compacted.
   Async<> check_latest(int64_t revision, int64_t* latest);
+
+  // The arguments of the command, which has the verb of this type from keyspace_ops.h.
+  template <typename Command>
+  Command arguments() const {
+    return keyspace_op::as<Command>(command.first());
+  }
 
   // Refuses if the revision is compacted.
   void require_history(int64_t revision);

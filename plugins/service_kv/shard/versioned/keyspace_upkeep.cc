@@ -1,6 +1,7 @@
 #include "shard/versioned/keyspace_upkeep.h"
 
 #include <algorithm>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -107,7 +108,7 @@ Async<> continue_deletion(KeyspaceRun* run, KeyspaceWriter* writer) {
 Async<> clear_keyspace(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult* result) {
   KeyspaceState& state = run->state;
   const std::string_view root = run->command.root;
-  const std::string_view first = text_of(run->command.first().key);
+  const std::string_view first = text_of(run->arguments<keyspace_op::Clear>().cursor);
   const ScanSpan span = span_to_erase(root, run->client_key(first).size == 0 ? "" : first);
   if (state.phase == KeyspacePhase::missing) create_keyspace(run, writer);
   ScannedRecords erased;
@@ -138,46 +139,53 @@ Async<> import_items(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedResult
   std::string previous;
   for (size_t i = 1; i < run->command.operations.size(); ++i) {
     const KvVersionedOperation& each = run->command.operations[i];
-    if (each.verb == KvVersionedVerb::grant && (each.flags & kKvKeepLease) != 0) {
-      LeaseId lease{};
-      co_await find_live_lease(run, context, each.lease, &lease);
-      if (lease == kNoLease) ++result->count;
-      if (lease != kNoLease) co_await restart_lease(run, context, lease);
-      continue;
-    }
-    if (each.verb == KvVersionedVerb::grant) {
+    LeaseId lease{};
+    if (each.verb == keyspace_op::Grant::kVerb) {
+      const auto grant = keyspace_op::as<keyspace_op::Grant>(each);
+      if (grant.starts_ttl) {
+        co_await find_live_lease(run, context, grant.lease, &lease);
+        if (lease == kNoLease) ++result->count;
+        if (lease != kNoLease) co_await restart_lease(run, context, lease);
+        continue;
+      }
       KvCode code = KvCode::ok;
-      co_await grant_lease(run, context, each, kImportedLeaseGraceMs, &code);
+      co_await grant_lease(run, context, grant, kImportedLeaseGraceMs, &code);
       if (code == KvCode::busy) result->more = 1;
       continue;
     }
-    LeaseId lease{};
-    if (each.lease != 0) co_await find_live_lease(run, context, each.lease, &lease);
-    if (each.lease != 0 && lease == kNoLease) {
+    const KvVersionedItem item = keyspace_op::as<keyspace_op::ImportedKey>(each).item;
+    if (item.lease != 0) co_await find_live_lease(run, context, item.lease, &lease);
+    if (item.lease != 0 && lease == kNoLease) {
       ++result->count;
       continue;
     }
-    const std::string key = data_record_key(text_of(each.key));
+    const std::string key = data_record_key(text_of(item.key));
     co_await run->get(key, kVersionHeadBytes, &previous);
     if (!previous.empty()) continue;
-    const KvVersionedItem item{
-        each.key,    each.value, each.min_create_revision, each.min_mod_revision,
-        each.number, each.lease};
-    writer->store(text_of(each.key), "", encode_version(context.revision(), lease, item));
+    writer->store(text_of(item.key), "", encode_version(context.revision(), lease, item));
   }
 }
 
-bool is_fenced_out(const KeyspaceCommand& command, const KeyspaceState& state) {
-  const KvVersionedOperation& operation = command.first();
-  const bool has_fence = command.limits && operation.lease != 0 &&
-                         (operation.verb == kImportItems || operation.verb == kEndImport);
-  if (operation.verb != kClearKeyspace && !has_fence) return false;
-  if (state.phase == KeyspacePhase::missing) return operation.lease != import_fence(0);
+// Nothing if the command is not fenced.
+std::optional<int64_t> fence_of(const KeyspaceRun& run) {
+  const KvVersionedVerb verb = run.command.first().verb;
+  if (verb == kClearKeyspace) return run.arguments<keyspace_op::Clear>().fence;
+  int64_t fence = 0;
+  if (verb == kImportItems) fence = run.arguments<keyspace_op::ImportItems>().fence;
+  if (verb == kEndImport) fence = run.arguments<keyspace_op::EndImport>().fence;
+  return run.command.limits && fence != 0 ? std::optional(fence) : std::nullopt;
+}
+
+bool is_fenced_out(const KeyspaceRun& run) {
+  const KeyspaceState& state = run.state;
+  const std::optional<int64_t> fence = fence_of(run);
+  if (!fence) return false;
+  if (state.phase == KeyspacePhase::missing) return *fence != import_fence(0);
   // Writes at the history's limit raise the compaction revision all the time, so a clear may name
   // a later one. An import or lost history raises it above every revision that was reported.
-  const int64_t fence = import_fence(state.status.compacted);
-  if (operation.verb != kClearKeyspace) return operation.lease != fence;
-  return operation.lease < fence || operation.lease > import_fence(state.status.revision);
+  const int64_t current = import_fence(state.status.compacted);
+  if (run.command.first().verb != kClearKeyspace) return *fence != current;
+  return *fence < current || *fence > import_fence(state.status.revision);
 }
 
 KvCode upkeep_refusal(const KvVersionedOperation& operation, const KeyspaceState& state) {
@@ -207,7 +215,7 @@ Async<> run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedRes
   const KvVersionedVerb verb = operation.verb;
   KeyspaceState& state = run->state;
   run->refuse(upkeep_refusal(operation, state));
-  if (is_fenced_out(run->command, state)) run->refuse(KvCode::condition_failed);
+  if (is_fenced_out(*run)) run->refuse(KvCode::condition_failed);
   if (run->is_stopped()) co_return;
   if (verb == kCreateKeyspace || verb == kBeginImport) {
     result->more = state.phase == KeyspacePhase::missing ? 1 : 0;
@@ -221,7 +229,7 @@ Async<> run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedRes
     co_await import_items(run, writer, result);
   } else if (verb == kEndImport) {
     state.phase = KeyspacePhase::active;
-    continue_above(run, writer, operation.number);
+    continue_above(run, writer, run->arguments<keyspace_op::EndImport>().source_revision);
   } else if (verb == kDeleteKeyspace || state.phase == KeyspacePhase::deleting) {
     co_await continue_deletion(run, writer);
     result->more = state.phase == KeyspacePhase::deleting ? 1 : 0;
@@ -230,8 +238,11 @@ Async<> run_upkeep_verb(KeyspaceRun* run, KeyspaceWriter* writer, KvVersionedRes
     if (verb == KvVersionedVerb::compact) {
       state.status.compacted = operation.number;
       writer->touch();
-    } else if (operation.number > 0) {
-      co_await compact_by_age(run, writer, static_cast<uint64_t>(operation.number), &more);
+    } else {
+      const int64_t retention_ms = run->arguments<keyspace_op::Trim>().retention_ms;
+      if (retention_ms > 0) {
+        co_await compact_by_age(run, writer, static_cast<uint64_t>(retention_ms), &more);
+      }
     }
     co_await erase_compacted(run, writer, &more);
     bool is_too_large = false;

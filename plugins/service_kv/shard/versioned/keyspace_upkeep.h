@@ -9,7 +9,7 @@ namespace grey::kv {
 class KeyspaceWriter;
 
 // Each step that begins an import raises the compaction revision, and so does lost history. An
-// import verb with this as its `lease` is refused once that has changed, so a late or concurrent
+// import verb with this as its `fence` is refused once that has changed, so a late or concurrent
 // step cannot reach another import. 0 checks nothing, and neither does a command without limits.
 constexpr int64_t import_fence(int64_t compacted) {
   return compacted + 1;

@@ -38,11 +38,12 @@ Async<> load_erased_deletions(KeyspaceRun* run, int64_t compacted,
 // often that of a put of the watched key. One such put is therefore reported as an event.
 class FirstChangeSearch {
  public:
-  explicit FirstChangeSearch(KeyspaceRun* run)
-      : run_(run), from_(run->command.first().number), start_(text_of(run->command.first().key)) {
-    const ByteView end = run->command.first().end;
-    end_ = end.size == 0 ? start_ + '\0' : string_of(end);
-  }
+  FirstChangeSearch(KeyspaceRun* run, const keyspace_op::SkipUnchanged& skip)
+      : run_(run),
+        from_(skip.from),
+        wants_previous_(skip.with_previous),
+        start_(text_of(skip.key)),
+        end_(skip.end.size == 0 ? start_ + '\0' : string_of(skip.end)) {}
 
   // INT64_MAX if there is none.
   int64_t first_change() const { return first_change_; }
@@ -102,9 +103,8 @@ class FirstChangeSearch {
   // The order of several puts is lost with the history, and so is the version that a put replaced.
   void note_version(const EngineRecord& record, std::string_view key) {
     const KvVersionedItem item = run_->version_of(record.value).item;
-    const bool wants_previous = (run_->command.first().flags & kKvWithItems) != 0;
     if (item.mod_revision != from_ || (!put_key_.empty() && put_key_ != key) ||
-        (wants_previous && item.version != 1)) {
+        (wants_previous_ && item.version != 1)) {
       return note(item.mod_revision);
     }
     put_key_ = key;
@@ -117,8 +117,9 @@ class FirstChangeSearch {
 
   KeyspaceRun* const run_;
   const int64_t from_;
+  const bool wants_previous_;
   const std::string start_;
-  std::string end_;
+  const std::string end_;
   int64_t first_change_ = INT64_MAX;  // apart from the put
   std::string put_key_;               // a user's key; empty if there is no such put
   std::string put_engine_key_;
@@ -145,10 +146,10 @@ Async<> record_erased_deletions(KeyspaceRun* run, KeyspaceWriter* writer,
 }
 
 Async<> skip_unchanged(KeyspaceRun* run, KvVersionedResult* result) {
-  const KvVersionedOperation& operation = run->command.first();
-  if (static_cast<uint64_t>(operation.lease) != run->state.id) run->refuse(kNoKeyspace);
-  if (operation.number < 1) run->refuse(KvCode::bad_request);
-  FirstChangeSearch search(run);
+  const auto skip = run->arguments<keyspace_op::SkipUnchanged>();
+  if (skip.keyspace_id != run->state.id) run->refuse(kNoKeyspace);
+  if (skip.from < 1) run->refuse(KvCode::bad_request);
+  FirstChangeSearch search(run, skip);
   co_await search.refuse_if_erased();  // which often spares the scans
   co_await search.scan_versions(false);
   co_await search.scan_versions(true);
