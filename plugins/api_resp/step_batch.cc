@@ -4,6 +4,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "grey/common/txn_verbs.h"
 #include "transaction.h"
 
 namespace grey::resp {
@@ -14,7 +15,7 @@ constexpr uint64_t kMaxBatchBytes = 1 << 20;
 constexpr uint32_t kFullSizeRewrites = 2;
 
 bool rewrites_value(const Step& step) {
-  return step.verb == KvTxnVerb::append || step.verb == KvTxnVerb::touch;
+  return txn_verb_traits(step.verb).rewrites_value;
 }
 
 using WrittenKeys = std::unordered_set<std::string_view>;

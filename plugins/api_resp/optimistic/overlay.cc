@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "grey/common/txn_verbs.h"
 #include "words.h"
 
 namespace grey::resp {
@@ -54,8 +55,7 @@ Outcome modify(const Step& step, const std::optional<KeyValue>& old, Overlay* ov
 Outcome perform(const Step& step, Overlay* overlay) {
   const std::optional<KeyValue> old = overlay->get(step.key);
   if (step.verb == KvTxnVerb::get && old) return {.ttl_ms = old->ttl_ms, .value = old->bytes};
-  const bool creates =
-      step.verb == KvTxnVerb::put || step.verb == KvTxnVerb::add || step.verb == KvTxnVerb::append;
+  const bool creates = txn_verb_traits(step.verb).stores_value;
   if (!old && !creates) return {KvCode::not_found};
   const uint64_t ttl_ms = step.ttl_at(overlay->now_ms());
   if (!flags_allow(step.flags, ttl_ms, old)) return {KvCode::condition_failed};

@@ -7,6 +7,7 @@
 
 #include "access/admission.h"
 #include "access/lease_requests.h"
+#include "grey/common/txn_verbs.h"
 #include "grey/kv_batching.h"
 #include "request/folder_listing.h"
 #include "request/range_count.h"
@@ -165,19 +166,13 @@ class AdmittedRange final : private KvRangeDone, private KvCountDone {
   const KvFolderLevel level_;
 };
 
-// The result of an add is the value, and that of an append its length.
 uint32_t effects_of(const KvTxnOperation& operation) {
-  switch (operation.verb) {
-    case KvTxnVerb::get:
-      return kReadsKey;
-    case KvTxnVerb::put:
-      return kWritesKey | kAddsData;
-    case KvTxnVerb::erase:
-    case KvTxnVerb::touch:
-      return kWritesKey;
-    default:
-      return kReadsKey | kWritesKey | kAddsData;
-  }
+  const TxnVerbTraits traits = txn_verb_traits(operation.verb);
+  uint32_t effects = 0;
+  if (traits.reads) effects |= kReadsKey;
+  if (traits.writes) effects |= kWritesKey;
+  if (traits.stores_value) effects |= kAddsData;
+  return effects;
 }
 
 // Which branch will run is not known yet, so the first one with operations is the sample.

@@ -18,8 +18,7 @@ std::set<std::string_view> rewritten_keys(const Operation& write) {
   if (!decode_program(write.payload.view(), &part)) return keys;
   for (const auto* branch : {&part.program.then, &part.program.otherwise}) {
     for (const TxnOperation& each : *branch) {
-      const bool rewrites = each.verb == TxnVerb::append || each.verb == TxnVerb::touch;
-      if (rewrites) keys.insert(text_of(each.key));
+      if (verb_traits(each.verb).rewrites_value) keys.insert(text_of(each.key));
     }
   }
   return keys;

@@ -18,21 +18,12 @@ constexpr uint32_t kWatchFlagsShift = 11;
 constexpr uint8_t kKindMask = 0x3f;
 static_assert(kKvIfUnwatched >> kWatchFlagsShift == 0x40 && kKvInOrder >> kWatchFlagsShift == 0x80);
 
-constexpr uint32_t kWriteFlags = kOnlyIfMissing | kOnlyIfPresent | kKeepTtl;
-constexpr uint32_t kTouchFlags =
-    kOnlyIfLasting | kOnlyIfExpiring | kOnlyIfLater | kOnlyIfSooner | kAddTtl;
-
-bool has_most(TxnVerb verb) {
-  return verb == TxnVerb::append || verb == TxnVerb::touch;
-}
-
 bool is_sound(const TxnOperation& operation) {
   if (operation.key.size == 0) return false;
-  const bool takes_lease = flags_of(operation.verb) == kWriteFlags && operation.ttl_ms == 0;
-  if (operation.lease != kNoLease && !takes_lease) return false;
+  const bool stores_value = verb_traits(operation.verb).stores_value;
+  if (operation.lease != kNoLease && (!stores_value || operation.ttl_ms != 0)) return false;
   if (operation.verb == TxnVerb::add) return operation.value.size == sizeof(int64_t);
-  const bool has_value = operation.verb == TxnVerb::put || operation.verb == TxnVerb::append;
-  return has_value || operation.value.size == 0;
+  return stores_value || operation.value.size == 0;
 }
 
 struct ByteCounter {
@@ -52,7 +43,8 @@ void put_operations(const std::vector<TxnOperation>& operations, WireWriter<Byte
     writer->number(operation.ttl_ms);
     writer->raw(view_of_lease(operation.lease));
     writer->bytes(operation.key);
-    const uint64_t head_bytes = has_most(operation.verb) ? sizeof(operation.most) : 0;
+    const bool has_most = verb_traits(operation.verb).rewrites_value;
+    const uint64_t head_bytes = has_most ? sizeof(operation.most) : 0;
     writer->number(static_cast<uint32_t>(head_bytes + operation.value.size));
     if (head_bytes != 0) writer->number(operation.most);
     writer->raw(operation.value);
@@ -94,11 +86,11 @@ bool take_operations(uint32_t count, WireReader* reader, std::vector<TxnOperatio
     operation.flags = flags | ((kind << kWatchFlagsShift) & kKvWatchFlags);
     operation.key = reader->bytes();
     operation.value = reader->bytes();
-    if (verb > kVersionGetKind || (flags & ~flags_of(operation.verb)) != 0 ||
+    if (verb > kVersionGetKind || (flags & ~verb_traits(operation.verb).flags) != 0 ||
         (operation.verb == TxnVerb::get && kind != verb)) {
       return false;
     }
-    if (has_most(operation.verb)) {
+    if (verb_traits(operation.verb).rewrites_value) {
       WireReader value(operation.value);
       operation.most = value.number<uint64_t>();
       operation.value = value.rest();
@@ -128,18 +120,6 @@ void take_compares(uint32_t count, WireReader* reader, std::vector<TxnCompare>* 
 
 }  // namespace
 
-uint32_t flags_of(TxnVerb verb) {
-  switch (verb) {
-    case TxnVerb::get:
-    case TxnVerb::erase:
-      return 0;
-    case TxnVerb::touch:
-      return kTouchFlags;
-    default:
-      return kWriteFlags;
-  }
-}
-
 bool Txn::erases_neighbours() const {
   constexpr size_t kFewestErases = 12;  // their gets cost as much as a scan
   const auto erases = [](const TxnOperation& each) { return each.verb == TxnVerb::erase; };
@@ -149,9 +129,7 @@ bool Txn::erases_neighbours() const {
 }
 
 bool Txn::puts() const {
-  const auto put = [](const TxnOperation& operation) {
-    return operation.verb != TxnVerb::get && operation.verb != TxnVerb::erase;
-  };
+  const auto put = [](const TxnOperation& operation) { return verb_traits(operation.verb).puts(); };
   return std::any_of(then.begin(), then.end(), put) ||
          std::any_of(otherwise.begin(), otherwise.end(), put);
 }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "grey/common/txn_verbs.h"
 #include "grey/glue/bytes.h"
 #include "grey/glue/wire.h"
 #include "grey/kv_txn.h"
@@ -46,8 +47,9 @@ struct TxnOperation {
   LeaseId lease{};            // of a put, an add or an append
 };
 
-// Those that an operation may have.
-uint32_t flags_of(TxnVerb verb);
+constexpr TxnVerbTraits verb_traits(TxnVerb verb) {
+  return txn_verb_traits(static_cast<KvTxnVerb>(verb));
+}
 // What the first level does not know.
 bool needs_time_level(const TxnOperation& operation);
 

@@ -206,7 +206,7 @@ void order_writes(const std::vector<TxnOperation>& operations, std::vector<KeyWr
 }  // namespace
 
 bool is_failure(TxnVerb verb, KvCode code) {
-  return code != KvCode::ok && verb != TxnVerb::get && verb != TxnVerb::erase;
+  return code != KvCode::ok && verb_traits(verb).puts();
 }
 
 TxnEvaluation::TxnEvaluation(const Txn* program, uint64_t result_bytes)
@@ -227,8 +227,7 @@ TxnEvaluation::TxnEvaluation(const Txn* program, uint64_t result_bytes)
       key.needed = key.needed || operation.verb != TxnVerb::put || needs_time_level(operation);
       if (operation.lease != kNoLease) leases_alive_[operation.lease] = false;
       key.asked = key.asked || (operation.verb == TxnVerb::get && !operation.gets_version);
-      key.is_rewrite_target = key.is_rewrite_target || operation.verb == TxnVerb::append ||
-                              operation.verb == TxnVerb::touch;
+      key.is_rewrite_target = key.is_rewrite_target || verb_traits(operation.verb).rewrites_value;
       key.version_asked = key.version_asked || operation.gets_version;
       key.least =
           std::max(key.least, operation.verb == TxnVerb::add ? kMostDigits : operation.most);

@@ -12,7 +12,7 @@ constexpr uint32_t kWatchFlagsLevel = 4;
 
 uint64_t count_rewritten(const KvTxnOperation* operations, uint32_t count) {
   return static_cast<uint64_t>(std::count_if(operations, operations + count, [](const auto& each) {
-    return each.verb == KvTxnVerb::append || each.verb == KvTxnVerb::touch;
+    return txn_verb_traits(each.verb).rewrites_value;
   }));
 }
 
@@ -54,12 +54,12 @@ void TxnDraft::take(const KvTxnOperation* operations, uint32_t count,
                     std::vector<TxnOperation>* out) {
   for (uint32_t i = 0; i < count; ++i) {
     const KvTxnOperation& asked = operations[i];
-    if (asked.verb > KvTxnVerb::touch) {
+    if (!is_txn_verb(asked.verb)) {
       refuse(KvCode::bad_request, "unknown operation");
       continue;
     }
     TxnOperation operation{static_cast<TxnVerb>(asked.verb)};
-    const bool writes = (flags_of(operation.verb) & kKeepTtl) != 0;
+    const bool writes = verb_traits(operation.verb).stores_value;
     operation.value = writes ? view_of(asked.value) : ByteView{nullptr, 0};
     operation.key = take(view_of(asked.key), operation.value);
     const bool reads = asked.verb == KvTxnVerb::get;
@@ -70,9 +70,7 @@ void TxnDraft::take(const KvTxnOperation* operations, uint32_t count,
     operation.ttl_ms = asked.ttl_ms;
     operation.lease = lease_id_at(asked.lease);
     if (operation.lease != kNoLease) check_lease(operation, writes);
-    if (operation.verb == TxnVerb::append || operation.verb == TxnVerb::touch) {
-      operation.most = most_rewritten_;
-    }
+    if (verb_traits(operation.verb).rewrites_value) operation.most = most_rewritten_;
     check(operation);
     out->push_back(operation);
   }
@@ -85,14 +83,14 @@ void TxnDraft::allow_blind_puts() {
 
 void TxnDraft::check(const TxnOperation& operation) {
   if (needs_time_level(operation)) refuse(of_time_.code, of_time_.message);
-  if (operation.ttl_ms != 0 && flags_of(operation.verb) == 0) {
+  if (operation.ttl_ms != 0 && !verb_traits(operation.verb).puts()) {
     refuse(KvCode::bad_request, "this operation does not accept a TTL");
   }
   const uint32_t watch_flags = operation.verb == TxnVerb::get ? 0 : operation.flags & kKvWatchFlags;
   if (watch_flags != 0 && !has_watch_flags_) {
     refuse(KvCode::not_implemented, "this flag requires feature level 4");
   }
-  if ((operation.flags & ~(flags_of(operation.verb) | watch_flags)) != 0) {
+  if ((operation.flags & ~(verb_traits(operation.verb).flags | watch_flags)) != 0) {
     refuse(KvCode::bad_request, "invalid flag for this operation");
   }
   if (operation.verb == TxnVerb::add && operation.value.size != sizeof(int64_t)) {
