@@ -51,11 +51,14 @@ std::optional<Finding> service_finding(const boost::json::value& keyspace,
     return std::nullopt;
   }
   const std::string port = field(keyspace, "port");
+  const char* remedy =
+      port.empty() ? "Assign it a port, so that etcd clients can connect. Ports are not part of a "
+                     "backup, so a restored keyspace needs one too."
+                   : "Add etcd to plugins.api, and restart the nodes in turn.";
   return Finding{.id = "keyspaces.not_served",
                  .severity = Severity::advice,
                  .cause = "No responding node serves the keyspace " + name + ".",
-                 .remedy = port.empty() ? "Give it a port. A backup does not contain the ports."
-                                        : "Add etcd to plugins.api, and restart the nodes in turn.",
+                 .remedy = remedy,
                  .command = "greyctl etcd keyspace create " + shell_word(name) + " --port " +
                             (port.empty() ? "PORT" : shell_word(port)),
                  .stops = port.empty() ? Stops::nothing : Stops::any_node};
