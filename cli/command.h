@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "choices.h"
 #include "failure.h"
 
 namespace greyctl {
@@ -17,6 +18,7 @@ struct Flag {
   std::string help;
   char letter = 0;          // A one-letter form, or 0.
   bool repeatable = false;  // May be given more than once.
+  Choices choices = {};     // For the completion of its value.
 };
 
 struct Example {
@@ -47,6 +49,7 @@ struct Command {
   // "-- COMMAND..." or "[-- COMMAND...]", for help. If set, the words after `--` are a program to
   // run and not arguments.
   std::string program = {};
+  Choices choices = {};  // For the completion of its arguments.
   std::string summary;  // One line, no full stop.
   std::string details;  // Further lines, may be empty.
   std::vector<Flag> flags;

@@ -3,81 +3,10 @@
 #include <boost/json.hpp>
 #include <cctype>
 #include <set>
-#include <sstream>
 #include "json_view.h"
 
 namespace greyctl {
 namespace {
-
-// Names that the cluster lists: `field` of each element of `list` in the document at `path`.
-struct ListedNames {
-  const char* path;
-  const char* list;
-  const char* field;
-};
-
-constexpr ListedNames kMemberIds{"/v1/cluster/members", "members", "id"};
-constexpr ListedNames kShardNumbers{"/v1/cluster/replication", "shards", "shard"};
-constexpr ListedNames kJobNumbers{"/v1/cluster/jobs", "jobs", "job"};
-constexpr ListedNames kQuotaPrefixes{"/v1/cluster/quotas", "quotas", "prefix"};
-constexpr ListedNames kKeyspaceNames{"/v1/cluster/keyspaces", "keyspaces", "name"};
-constexpr ListedNames kRepositoryNames{"/v1/cluster/status", "backups", "name"};
-constexpr ListedNames kRoleNames{"/v1/access/roles", "roles", "name"};
-constexpr ListedNames kTokenNames{"/v1/access/tokens", "tokens", "name"};
-constexpr ListedNames kGrantees{"/v1/access/grants", "grants", "identity"};
-constexpr ListedNames kLeaseIds{"/v1/leases", "leases", "lease"};
-constexpr ListedNames kPluginNames{"/v1/plugins", "plugins", "name"};
-
-struct ValueChoices {
-  std::string_view command;  // Empty for any.
-  std::string_view flag;     // Empty for the first argument.
-  const char* words;
-  const ListedNames* listed = nullptr;
-  bool is_repeated = false;  // Applies to every argument.
-};
-
-constexpr ValueChoices kValueChoices[] = {
-    {"", "format", "table json"},
-    {"", "consistency", "linearizable stale"},
-    {"", "input-format", "auto backup jsonl scan etcd consul"},
-    {"", "sse", "AES256 aws:kms aws:kms:dsse"},
-    {"", "role", "admin", &kRoleNames},
-    {"", "keyspace", "", &kKeyspaceNames},
-    {"", "lease", "", &kLeaseIds},
-    {"access audit", "kind", "action denial"},
-    {"access grant", "", "anonymous", &kGrantees},
-    {"access revoke", "", "", &kGrantees},
-    {"access role delete", "", "", &kRoleNames},
-    {"access role set", "", "", &kRoleNames},
-    {"access role set", "cluster", "none read write"},
-    {"access token revoke", "", "", &kTokenNames},
-    {"access token rotate", "", "", &kTokenNames},
-    {"bench", "", "put get stale-get mixed", nullptr, true},
-    {"cluster jobs", "cancel", "", &kJobNumbers},
-    {"cluster jobs", "follow", "", &kJobNumbers},
-    {"cluster remove-member", "", "", &kMemberIds},
-    {"cluster replace-member", "", "", &kMemberIds},
-    {"cluster set", "",
-     "replication_factor= write_quorum= read_quorum= snapshot_rate= concurrent_moves= split_size= "
-     "rebuild_after= require_encryption=",
-     nullptr, true},
-    {"cluster set", "forget-repository", "", &kRepositoryNames},
-    {"cluster split", "", "all", &kShardNumbers},
-    {"cluster transfer-leader", "", "", &kMemberIds},
-    {"cluster transfer-leader", "from", "", &kMemberIds},
-    {"cluster transfer-leader", "shard", "all control", &kShardNumbers},
-    {"completion", "", "bash zsh fish"},
-    {"etcd keyspace delete", "", "", &kKeyspaceNames},
-    {"etcd keyspace restore", "", "", &kKeyspaceNames},
-    {"lease keep-alive", "", "", &kLeaseIds},
-    {"lease revoke", "", "", &kLeaseIds},
-    {"lease show", "", "", &kLeaseIds},
-    {"plugin inspect", "", "", &kPluginNames},
-    {"plugin new", "", "storage api metrics transport membership consensus"},
-    {"quota delete", "", "", &kQuotaPrefixes},
-    {"quota set", "", "", &kQuotaPrefixes},
-    {"recover plan", "lost", "", &kMemberIds},
-};
 
 // The words before the cursor.
 struct PartialLine {
@@ -141,16 +70,19 @@ std::set<std::string> fetch_names(const ListedNames& listed, Arguments arguments
   return names;
 }
 
-std::set<std::string> value_candidates(const PartialLine& line, const Environment& environment) {
-  std::set<std::string> found;
-  for (const ValueChoices& choices : kValueChoices) {
-    if (choices.flag != line.open_flag) continue;
-    if (!choices.command.empty() && choices.command != line.arguments.group) continue;
-    if (choices.flag.empty() && !choices.is_repeated && !line.arguments.values.empty()) continue;
-    std::istringstream words(choices.words);
-    for (std::string word; words >> word;) found.insert(word);
-    if (choices.listed) found.merge(fetch_names(*choices.listed, line.arguments, environment));
+// Those of the word at the cursor, which is the value of a flag or an argument.
+Choices choices_at(const PartialLine& line) {
+  if (!line.open_flag.empty()) {
+    return std::ranges::find(line.flags, line.open_flag, &Flag::name)->choices;
   }
+  const Choices& choices = line.arguments.command->choices;
+  return choices.is_repeated || line.arguments.values.empty() ? choices : Choices{};
+}
+
+std::set<std::string> value_candidates(const PartialLine& line, const Environment& environment) {
+  const Choices choices = choices_at(line);
+  std::set<std::string> found(choices.words.begin(), choices.words.end());
+  if (choices.listed) found.merge(fetch_names(*choices.listed, line.arguments, environment));
   return found;
 }
 

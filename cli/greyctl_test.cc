@@ -49,6 +49,26 @@ TEST(Greyctl, HelpAtEveryLevelHasAnExample) {
   }
 }
 
+TEST(Greyctl, HelpOfACommandEndsWithOneLineOfGlobalFlags) {
+  const std::string help = run_words({"quota", "set", "--help"}).out;
+  EXPECT_LT(help.find("\nFlags:\n"), help.find("\nExamples:\n"));
+  EXPECT_THAT(help,
+              testing::EndsWith("\n\nGlobal flags (see greyctl --help): --endpoint --cacert --cert "
+                                "--key --token-file --local-token --timeout --format\n"));
+}
+
+TEST(Greyctl, CompletionOffersWhatACommandDeclares) {
+  const auto offered = [](std::vector<std::string> words) {
+    words.insert(words.begin(), "__complete");
+    return run_words(words).out;
+  };
+  EXPECT_EQ(offered({"plugin", "new", "k"}), "key_provider\n");
+  EXPECT_EQ(offered({"plugin", "new", "storage", "k"}), "");
+  EXPECT_EQ(offered({"bench", "put", "g"}), "get\n");
+  EXPECT_EQ(offered({"access", "audit", "--kind", ""}), "action\ndenial\n");
+  EXPECT_EQ(offered({"-o", "j"}), "json\n");
+}
+
 TEST(Greyctl, BareCommandsAreWrongUsageWithHelpOnStderr) {
   for (const auto& words : {std::vector<std::string>{}, {"kv"}}) {
     const Result result = run_words(words);

@@ -92,7 +92,8 @@ const std::vector<Flag>& common_flags() {
        .value = "FORMAT",
        .help = "table (default), or json for results and errors; with\n"
                "GREY_JSON_ERRORS=stderr, errors stay off standard output",
-       .letter = 'o'},
+       .letter = 'o',
+       .choices = {.words = {"table", "json"}}},
       {.name = "help", .value = "", .help = "print this help", .letter = 'h'},
       {.name = "version", .value = "", .help = "print the version"},
   };
@@ -133,8 +134,12 @@ void print_command(std::ostream& out, const Command& command) {
   out << command.summary << "\n\nUsage: greyctl " << synopsis_of(command, "[FLAGS]") << '\n';
   if (!command.details.empty()) out << '\n' << command.details << '\n';
   print_flags(out, "Flags", command.flags);
-  print_flags(out, "Global flags", common_flags());
   print_examples(out, command.examples);
+  out << "\nGlobal flags (see greyctl --help):";
+  for (const Flag& flag : common_flags()) {
+    if (flag.name != "help" && flag.name != "version") out << " --" << flag.name;
+  }
+  out << '\n';
 }
 
 }  // namespace greyctl

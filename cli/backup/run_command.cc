@@ -194,8 +194,11 @@ std::vector<Flag> backup_run_flags() {
        "unstored changes per shard at which the chain ends\n(default: 1GiB)"},
       {"ttl", "TIME", "how long other agents wait after a crash (default: 30s)"},
       key_file_flag(),
-      {"sse", "KIND",
-       "S3 server-side encryption: AES256, aws:kms or\naws:kms:dsse (default: the bucket's)"},
+      {.name = "sse",
+       .value = "KIND",
+       .help =
+           "S3 server-side encryption: AES256, aws:kms or\naws:kms:dsse (default: the bucket's)",
+       .choices = {.words = {"AES256", "aws:kms", "aws:kms:dsse"}}},
       {"sse-kms-key-id", "ID", "KMS key for --sse, which then defaults to aws:kms"},
       {"new-chain", "",
        "take no backup; make the continuous agent start a new\nchain with a new base"},

@@ -122,6 +122,7 @@ Command etcd_keyspace_delete_command() {
       .arguments = "NAME",
       .min_arguments = 1,
       .max_arguments = 1,
+      .choices = {.listed = &kKeyspaceNames},
       .summary = "Delete a keyspace with its keys, leases and history",
       .details =
           "Waits until it is gone; the cluster also finishes an interrupted deletion.\n"

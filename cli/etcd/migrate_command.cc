@@ -99,7 +99,8 @@ Command etcd_migrate_command() {
   std::vector<Flag> flags = etcd_source_flags();
   flags.push_back({.name = "keyspace",
                    .value = "NAME",
-                   .help = "the target, which must be missing or empty (default: default)"});
+                   .help = "the target, which must be missing or empty (default: default)",
+                   .choices = {.listed = &kKeyspaceNames}});
   flags.push_back(skip_space_check_flag());
   return {.words = {"etcd", "migrate"},
           .arguments = "",

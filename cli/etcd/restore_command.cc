@@ -152,6 +152,7 @@ Command etcd_keyspace_restore_command() {
       .arguments = "NAME",
       .min_arguments = 1,
       .max_arguments = 1,
+      .choices = {.listed = &kKeyspaceNames},
       .summary = "Replace one keyspace from a backup or an etcd snapshot",
       .details =
           "Verifies the whole input first, and keeps a large one in TMPDIR (default: /var/tmp).\n"

@@ -181,6 +181,7 @@ Command access_role_set_command() {
       .arguments = "NAME",
       .min_arguments = 1,
       .max_arguments = 1,
+      .choices = {.listed = &kRoleNames},
       .summary = "Create or replace a role",
       .details =
           "A role is a set of permissions for tokens and grants. This command replaces the\n"
@@ -202,7 +203,8 @@ Command access_role_set_command() {
                  .repeatable = true},
                 {.name = "cluster",
                  .value = "LEVEL",
-                 .help = "access to the cluster API: none (default), read or write"},
+                 .help = "access to the cluster API: none (default), read or write",
+                 .choices = {.words = {"none", "read", "write"}}},
                 {.name = "rate",
                  .value = "N",
                  .help = "key requests per second, per identity and node\n"
@@ -232,6 +234,7 @@ Command access_role_delete_command() {
           .arguments = "NAME",
           .min_arguments = 1,
           .max_arguments = 1,
+          .choices = {.listed = &kRoleNames},
           .summary = "Delete a role",
           .details = "Exits 4 if the role does not exist.",
           .flags = {},
@@ -256,6 +259,7 @@ Command access_token_revoke_command() {
           .arguments = "NAME",
           .min_arguments = 1,
           .max_arguments = 1,
+          .choices = {.listed = &kTokenNames},
           .summary = "Revoke a token",
           .details =
               "Takes effect in about a second on nodes that can reach the control leader.\n"
@@ -271,6 +275,7 @@ Command access_grant_command() {
       .arguments = "IDENTITY --role ROLE",
       .min_arguments = 1,
       .max_arguments = 1,
+      .choices = {.words = {"anonymous"}, .listed = &kGrantees},
       .summary = "Grant roles to a certificate, user, group, plugin or anonymous",
       .details =
           "Adds to the roles that the identity already has. cert:NAME is a client whose TLS\n"
@@ -282,7 +287,8 @@ Command access_grant_command() {
       .flags = {{.name = "role",
                  .value = "ROLE",
                  .help = "role to grant; required, repeatable",
-                 .repeatable = true}},
+                 .repeatable = true,
+                 .choices = {.words = {"admin"}, .listed = &kRoleNames}}},
       .examples = {{"greyctl access grant cert:shop.example.com --role shop",
                     "authorize a client certificate"},
                    {"greyctl access grant 'cert:*.example.com' --role reader",
@@ -313,11 +319,15 @@ Command access_revoke_command() {
       .arguments = "IDENTITY",
       .min_arguments = 1,
       .max_arguments = 1,
+      .choices = {.listed = &kGrantees},
       .summary = "Revoke roles from a certificate, user, group, plugin or anonymous",
       .details =
           "Exits 4 if the grant does not exist. To revoke a token, use\n"
           "'greyctl access token revoke'.",
-      .flags = {{.name = "role", .value = "ROLE", .help = "role to revoke (default: all roles)"}},
+      .flags = {{.name = "role",
+                 .value = "ROLE",
+                 .help = "role to revoke (default: all roles)",
+                 .choices = {.words = {"admin"}, .listed = &kRoleNames}}},
       .examples = {{"greyctl access revoke cert:shop.example.com --role shop", "revoke one role"},
                    {"greyctl access revoke anonymous", "revoke all roles of anonymous clients"}},
       .run = access_revoke};

@@ -46,6 +46,7 @@ Command access_token_rotate_command() {
       .arguments = "NAME",
       .min_arguments = 1,
       .max_arguments = 1,
+      .choices = {.listed = &kTokenNames},
       .summary = "Give a token a new secret and print it",
       .details =
           "The token keeps its identity and roles, so its leases and locks continue. The old\n"

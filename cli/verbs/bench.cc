@@ -243,6 +243,7 @@ Command bench_command() {
       .arguments = "[put|get|stale-get|mixed]...",
       .min_arguments = 0,
       .max_arguments = 8,
+      .choices = {.words = {"put", "get", "stale-get", "mixed"}, .is_repeated = true},
       .summary = "Measure the cluster's throughput and latency",
       .details =
           "Spreads connections over all members, or over the --endpoint nodes. Keys with\n"

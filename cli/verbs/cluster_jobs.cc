@@ -77,8 +77,14 @@ Command cluster_jobs_command() {
               "Lists jobs such as adding or removing a member, newest first, with what blocks\n"
               "each. If a removal is cancelled, the node stays a member and replicas move back\n"
               "automatically. Cancelling a split job does not undo its completed splits.",
-          .flags = {{.name = "cancel", .value = "JOB", .help = "cancel the job with this number"},
-                    {"follow", "JOB", "wait for this job; exit 1 if it fails or is cancelled"},
+          .flags = {{.name = "cancel",
+                     .value = "JOB",
+                     .help = "cancel the job with this number",
+                     .choices = {.listed = &kJobNumbers}},
+                    {.name = "follow",
+                     .value = "JOB",
+                     .help = "wait for this job; exit 1 if it fails or is cancelled",
+                     .choices = {.listed = &kJobNumbers}},
                     {"wait", "TIME", "with --follow, exit 1 after TIME (default: no limit)"}},
           .examples = {{"greyctl cluster jobs", "list jobs"},
                        {"greyctl cluster jobs --cancel 12", "keep the member that job 12 removes"}},

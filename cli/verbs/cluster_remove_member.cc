@@ -24,7 +24,7 @@ int cluster_remove_member(Context& context) {
   if (!approve(context, change)) return kDone;
   return follow_job(context, request,
                     context.has("force")
-                        ? id + " is force-removed; its replicas are being rebuilt on other members"
+                        ? id + " is force-removed; other members take over any replicas it had"
                         : id + " is removed; it may be stopped now",
                     Missing::thing);
 }
@@ -37,6 +37,7 @@ Command cluster_remove_member_command() {
       .arguments = "ID",
       .min_arguments = 1,
       .max_arguments = 1,
+      .choices = {.listed = &kMemberIds},
       .summary = "Remove a node from the cluster",
       .details =
           "Moves the node's replicas to other members first, so no shard loses redundancy.\n"

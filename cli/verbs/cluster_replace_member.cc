@@ -40,6 +40,7 @@ Command cluster_replace_member_command() {
           .arguments = "OLD HOST:PORT",
           .min_arguments = 2,
           .max_arguments = 2,
+          .choices = {.listed = &kMemberIds},
           .summary = "Replace a member with a new node",
           .details =
               "HOST:PORT is the new node's Raft address. It needs an empty data directory and\n"

@@ -227,6 +227,10 @@ Command cluster_set_command() {
       .words = {"cluster", "set"},
       .arguments = "[NAME=VALUE...]",
       .max_arguments = 8,
+      .choices = {.words = {"replication_factor=", "write_quorum=", "read_quorum=",
+                            "snapshot_rate=", "concurrent_moves=", "split_size=", "rebuild_after=",
+                            "require_encryption="},
+                  .is_repeated = true},
       .summary = "Show or change the settings for replicas, quorums, moves, splits and rebuilds",
       .details =
           "Without arguments, shows the settings. replication_factor is the number of\n"
@@ -254,7 +258,8 @@ Command cluster_set_command() {
                 {.name = "forget-repository",
                  .value = "NAME",
                  .help = "forget a backup repository and its owner;\n"
-                         "greyctl cluster status shows the names"}},
+                         "greyctl cluster status shows the names",
+                 .choices = {.listed = &kRepositoryNames}}},
       .examples = {{"greyctl cluster set", "show the current settings"},
                    {"greyctl cluster set replication_factor=5", "after growing to five nodes"},
                    {"greyctl cluster set replication_factor=2", "before shrinking to two nodes"},

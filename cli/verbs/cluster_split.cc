@@ -232,6 +232,7 @@ Command cluster_split_command() {
       .words = {"cluster", "split"},
       .arguments = "[SHARD|all]",
       .max_arguments = 1,
+      .choices = {.words = {"all"}, .listed = &kShardNumbers},
       .summary = "Split a shard, or every shard, in two while the cluster serves",
       .details =
           "Copies the shard into two new shards on the same nodes, switches over and deletes\n"

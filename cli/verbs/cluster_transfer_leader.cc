@@ -76,15 +76,20 @@ Command cluster_transfer_leader_command() {
           .arguments = "[ID]",
           .min_arguments = 0,
           .max_arguments = 1,
+          .choices = {.listed = &kMemberIds},
           .summary = "Transfer leadership to another member",
           .details =
               "Without an ID, the cluster picks the new leader. Writes wait during the\n"
               "transfer. After ten minutes (the kv option transfer_hold), leadership returns to\n"
               "the preferred leaders automatically.",
-          .flags = {{.name = "from", .value = "ID", .help = "only groups led by this member"},
+          .flags = {{.name = "from",
+                     .value = "ID",
+                     .help = "only groups led by this member",
+                     .choices = {.listed = &kMemberIds}},
                     {.name = "shard",
                      .value = "N",
-                     .help = "shard number, control (default) or all; all requires --from"}},
+                     .help = "shard number, control (default) or all; all requires --from",
+                     .choices = {.words = {"all", "control"}, .listed = &kShardNumbers}}},
           .examples = {{"greyctl cluster transfer-leader node-2", "make node-2 the leader"},
                        {"greyctl cluster transfer-leader --from node-1 --shard all",
                         "move all leadership off node-1 before maintenance"}},

@@ -18,6 +18,7 @@ Command completion_command() {
           .arguments = "bash|zsh|fish",
           .min_arguments = 1,
           .max_arguments = 1,
+          .choices = {.words = {"bash", "zsh", "fish"}},
           .summary = "Print the completion script for a shell",
           .details =
               "The packages install these scripts. They complete commands, flags and values.\n"

@@ -19,7 +19,8 @@ Flag if_none_match_flag() {
 Flag consistency_flag() {
   return {.name = "consistency",
           .value = "KIND",
-          .help = "linearizable (default), or stale to read from any replica"};
+          .help = "linearizable (default), or stale to read from any replica",
+          .choices = {.words = {"linearizable", "stale"}}};
 }
 
 std::string consistency_of(const Context& context) {

@@ -162,7 +162,8 @@ Command kv_import_command() {
            {.name = "input-format",
             .value = "NAME",
             .help =
-                "auto (default), backup, jsonl, scan, etcd or consul;\n--format also takes these"},
+                "auto (default), backup, jsonl, scan, etcd or consul;\n--format also takes these",
+            .choices = {.words = {"auto", "backup", "jsonl", "scan", "etcd", "consul"}}},
            skip_space_check_flag(),
            {.name = "dry-run",
             .value = "",

@@ -97,7 +97,10 @@ Command kv_put_command() {
           .flags =
               {{.name = "file", .value = "FILE", .help = "read the value from a file, - for stdin"},
                {.name = "ttl", .value = "TIME", .help = "expire the key after TIME, such as 30s"},
-               {.name = "lease", .value = "ID", .help = "delete the key when this lease ends"},
+               {.name = "lease",
+                .value = "ID",
+                .help = "delete the key when this lease ends",
+                .choices = {.listed = &kLeaseIds}},
                if_match_flag(),
                if_none_match_flag(),
                {"if-absent", "", "leave an existing key unchanged, print nothing and exit 0"}},

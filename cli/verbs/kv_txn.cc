@@ -173,7 +173,10 @@ Command kv_txn_command() {
                          "'put KEY VALUE', 'get KEY', 'del KEY', 'add KEY N' or\n"
                          "'append KEY VALUE'; repeatable, run in order"),
                 txn_flag("else", "OPERATION", "like --then, but run if a condition fails"),
-                {.name = "lease", .value = "ID", .help = "attach every put's key to this lease"}},
+                {.name = "lease",
+                 .value = "ID",
+                 .help = "attach every put's key to this lease",
+                 .choices = {.listed = &kLeaseIds}}},
       .examples = {{"greyctl kv txn --if 'ann >= 10' --then 'add ann -10' --then 'add bob 10'",
                     "transfer 10 if the balance allows it"},
                    {"greyctl kv txn --if 'mode = blue' --then 'put mode green' --else 'get mode'",

@@ -128,6 +128,7 @@ Command lease_keep_alive_command() {
           .arguments = "ID",
           .min_arguments = 1,
           .max_arguments = 1,
+          .choices = {.listed = &kLeaseIds},
           .summary = "Renew a lease until interrupted",
           .details =
               "Renews the lease every third of its TTL, silently, and retries through outages.\n"
@@ -144,6 +145,7 @@ Command lease_revoke_command() {
           .arguments = "ID",
           .min_arguments = 1,
           .max_arguments = 1,
+          .choices = {.listed = &kLeaseIds},
           .summary = "End a lease and delete its keys",
           .details = "Exits 4 if the lease does not exist.",
           .flags = {},
@@ -156,6 +158,7 @@ Command lease_show_command() {
           .arguments = "ID",
           .min_arguments = 1,
           .max_arguments = 1,
+          .choices = {.listed = &kLeaseIds},
           .summary = "Show a lease's TTL, remaining time and owner",
           .details = "Exits 4 if the lease does not exist. lease timetolive is an alias.",
           .flags = {{.name = "with-keys",

@@ -82,6 +82,7 @@ Command plugin_inspect_command() {
           .arguments = "FILE.so|NAME",
           .min_arguments = 1,
           .max_arguments = 1,
+          .choices = {.listed = &kPluginNames},
           .summary = "Show details of a loaded plugin or a plugin file",
           .details =
               "An argument that contains a slash or ends in .so is a file. Its descriptor is\n"

@@ -102,9 +102,10 @@ int plugin_new(Context& context) {
   const std::string& kind = context.values()[0];
   const std::string& name = context.values()[1];
   if (std::find(std::begin(kKinds), std::end(kKinds), kind) == std::end(kKinds)) {
+    std::string kinds;
+    for (const char* each : kKinds) kinds += (kinds.empty() ? "" : ", ") + std::string(each);
     throw Failure(kUsage, "no template for plugin kind '" + escape_for_display(kind) +
-                              "' (available: storage, api, metrics, transport, membership, "
-                              "consensus, key_provider, authenticator, extension)");
+                              "' (available: " + kinds + ")");
   }
   if (name.size() > kLongestName ||
       !std::regex_match(name, std::regex("[a-z][a-z0-9]*(_[a-z0-9]+)*"))) {
@@ -147,6 +148,7 @@ Command plugin_new_command() {
               "extension NAME",
           .min_arguments = 2,
           .max_arguments = 2,
+          .choices = {.words = {std::begin(kKinds), std::end(kKinds)}},
           .summary = "Create a plugin project from a template",
           .details =
               "Creates the directory NAME with a standalone CMake project: a small working\n"

@@ -159,6 +159,7 @@ Command quota_set_command() {
           .arguments = "PREFIX",
           .min_arguments = 1,
           .max_arguments = 1,
+          .choices = {.listed = &kQuotaPrefixes},
           .summary = "Limit the size of the keys and values under a prefix",
           .details =
               "Creates the quota or changes its limit. Data counts once, not per replica. At\n"
@@ -190,6 +191,7 @@ Command quota_delete_command() {
           .arguments = "PREFIX",
           .min_arguments = 1,
           .max_arguments = 1,
+          .choices = {.listed = &kQuotaPrefixes},
           .summary = "Remove the quota of a prefix",
           .details = "No keys are deleted. Exits 4 if the prefix has no quota.",
           .flags = {},

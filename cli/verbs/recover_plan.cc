@@ -137,7 +137,10 @@ Command recover_plan_command() {
           "Changes nothing and needs no leader. Every member that is not named as lost must be\n"
           "running. If the lost nodes can be started with their data, do that instead: it loses\n"
           "nothing. Name a member that no survivor knows by its number, as in '#6'.",
-      .flags = {{.name = "lost", .value = "ID,ID", .help = "the nodes that are permanently lost"},
+      .flags = {{.name = "lost",
+                 .value = "ID,ID",
+                 .help = "the nodes that are permanently lost",
+                 .choices = {.listed = &kMemberIds}},
                 {.name = "output", .value = "FILE", .help = "save the plan for recover apply"}},
       .examples = {{"greyctl recover plan --lost node-2,node-3 --output plan.json",
                     "two of three nodes are lost"}},

@@ -40,7 +40,7 @@ def generate(build: Path) -> str:
             names.append(name)
     text += section("Global flags", body(global_flags)) + section("Exit codes", exit_codes)
     for name in names:
-        specific = [each for each in help_paragraphs(build, name) if body(each) != body(global_flags)]
+        *specific, _global_flag_names = help_paragraphs(build, name)
         text += section(name, "\n\n".join(specific))
     return text
 
