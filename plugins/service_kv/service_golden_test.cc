@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "backup/journal_page.h"
 #include "backup/last_backup.h"
 #include "backup/restored_file.h"
 #include "backup/stale_message.h"
@@ -359,7 +360,14 @@ class Samples {
     };
     add_scan("count", {2, 3, false, true, false, true, start, end});
     add_scan("reverse", {2, 3, true, true, false, false, start, end});
+    add_scan("whole", {2, 3, false, false, true, false, start, end});
     add_scan("folders", {2, 3, false, false, true, false, start, end, view_of("/"), 4});
+    const auto encode_page = [](const ScanPage& page) {
+      ScanPageWriter writer;
+      for (const KvItem& item : page.items) writer.add(item);
+      return writer.finish(page.more, page.withheld);
+    };
+    add("scan page", ScanPage{{{start, end, 2, 3}}, false, true}, encode_page, decode_scan_page);
     add("record scan", RecordScan{start, end, 2}, encode_record_scan, decode_record_scan);
     add("record page", RecordPage{{{start, end}}, true, 2}, encode_record_page, decode_record_page);
     TxnReadRequest read{{}, 2, true, 3, 4};
@@ -391,6 +399,26 @@ TEST(GoldenBytesTest, ReleasedBytesAreDecodedWithoutLoss) {
     const std::string bytes = boost::algorithm::unhex(std::string(golden.hex));
     EXPECT_EQ(samples.by_name.at(golden.name).recode(bytes), bytes) << golden.name;
   }
+}
+
+// Their encoders read an engine, and share the field lists with these decoders.
+TEST(GoldenBytesTest, AScanCountAndALinkListingAreDecoded) {
+  const std::string count_bytes = boost::algorithm::unhex(std::string("02000000010000006b"));
+  ScanCount count;
+  ASSERT_TRUE(decode_scan_count(view_of(count_bytes), &count));
+  EXPECT_EQ(count.keys, 2U);
+  EXPECT_EQ(text_of(count.last), "k");
+
+  const std::string listing_bytes =
+      boost::algorithm::unhex(std::string("0200000000000000010300000000000000006b"));
+  ByteView rest = view_of(listing_bytes);
+  LinkListing listing;
+  ASSERT_TRUE(take_link_listing(&rest, &listing));
+  EXPECT_EQ(listing.time, 2U);
+  EXPECT_TRUE(listing.is_point);
+  EXPECT_EQ(listing.after, 3U);
+  EXPECT_FALSE(listing.changed);
+  EXPECT_EQ(text_of(rest), "k");
 }
 
 TEST(GoldenBytesTest, ATruncatedRecordIsRefused) {

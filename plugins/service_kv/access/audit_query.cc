@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "admin/json_fields.h"
@@ -31,16 +32,16 @@ constexpr auto kAuditRequestFields = [](auto& codec, Is<AuditRequest> auto& requ
 
 constexpr auto kAuditReplyFields = [](auto& codec, Is<bool> auto& is_complete, auto& lines) {
   codec(is_complete);
-  codec.list_to_end(lines, kPlainFields);
+  codec.list_to_end(lines, kPlainFields, 2 * kMaxAuditEvents);  // so many of each kind
 };
 
 // False if the node could not read all of its files. A line that a crash has cut off is skipped.
 bool read_audit_reply(const std::string& reply, std::vector<json::object>* events) {
   bool is_complete = false;
-  std::vector<std::string> lines;
+  std::vector<std::string_view> lines;
   const bool is_valid = decode_fields(view_of(reply), kAuditReplyFields, &is_complete, &lines);
-  for (const std::string& line : lines) {
-    json::object event = fields_of(line);
+  for (const std::string_view line : lines) {
+    json::object event = fields_of(std::string(line));
     const json::value* time = event.if_contains("time_ms");
     if (time && time->is_int64()) events->push_back(std::move(event));
   }

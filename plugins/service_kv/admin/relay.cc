@@ -18,6 +18,7 @@ constexpr auto kVerbRequestFields = [](auto& codec, Is<uint64_t> auto& time_left
 };
 
 constexpr auto kVerbReplyFields = [](auto& codec, Is<Document> auto& document) {
+  static_assert(sizeof(document.http_status) == sizeof(uint32_t));
   codec(document.http_status, document.json);
 };
 

@@ -165,6 +165,7 @@ class FieldDecoder {
     for (uint32_t i = 0; i < count && ok(); ++i) add_item(items, fields);
   }
   // The items of a vector, without a count, up to the end. After an error, it has the earlier ones.
+  // If there are any and there is a limit, it reserves memory for that many.
   void list_to_end(auto& items, auto fields, uint32_t limit = kAnyCount) {
     items.clear();
     if (limit != kAnyCount && reader_.remaining() != 0) items.reserve(limit);

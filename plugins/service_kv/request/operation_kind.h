@@ -33,7 +33,8 @@ enum class OperationKind : uint8_t {
   records = 15,        // see record_scan.h; the outcome's value is a RecordPage
   close_journal = 16,  // see shard/journal_table.h
   split = 17,          // see shard/split_command.h; only the verbs of a child
-  // See shard/versioned/keyspace_command.h; the outcome's value is a KeyspaceReply.
+  // See keyspace_command.h and keyspace_ops.h in shard/versioned; the outcome's value is a
+  // KeyspaceReply.
   keyspace_read = 18,
   keyspace_write = 19,
   keyspace_lease = 20,

@@ -65,7 +65,7 @@ constexpr auto kNodeReportFields = [](auto& codec, Is<NodeReport> auto& report, 
 template <typename Value>
 using GroupEntries = std::vector<std::pair<uint32_t, Value>>;
 
-constexpr auto kProblemIdsFields = [](auto& codec, Is<GroupEntries<std::string>> auto& ids) {
+constexpr auto kProblemIdsFields = [](auto& codec, Is<GroupEntries<std::string_view>> auto& ids) {
   codec.constant(kProblemIdsMarker);
   codec.list_to_end(ids, [](auto& item, auto& id) { item(id.first, id.second); });
 };
@@ -82,7 +82,7 @@ constexpr auto kSplitReportsFields = [](auto& codec, Is<GroupEntries<SplitReport
 };
 
 std::vector<NodeNotice> extending_facts(const NodeReport& report) {
-  GroupEntries<std::string> ids;
+  GroupEntries<std::string_view> ids;
   GroupEntries<SplitReport> splits;
   for (uint32_t position = 0; position < report.groups.size(); ++position) {
     const GroupReport& group = report.groups[position];
@@ -113,9 +113,10 @@ GroupEntries<Value> entries_in(const NodeNotice& fact, const auto& fields, size_
 void add_notice(NodeNotice notice, NodeReport* report) {
   std::vector<GroupReport>& groups = report->groups;
   if (notice.topic == kProblemIdsTopic) {
-    for (auto& [position, id] : entries_in<std::string>(notice, kProblemIdsFields, groups.size())) {
+    const auto entries = entries_in<std::string_view>(notice, kProblemIdsFields, groups.size());
+    for (const auto& [position, id] : entries) {
       std::vector<std::string>& ids = groups[position].problem_ids;
-      if (ids.size() < kMaxProblemIds) ids.push_back(std::move(id));
+      if (ids.size() < kMaxProblemIds) ids.emplace_back(id);
     }
   } else if (notice.topic == kSplitsTopic) {
     for (auto& entry : entries_in<SplitReport>(notice, kSplitReportsFields, groups.size())) {

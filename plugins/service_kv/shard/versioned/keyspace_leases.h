@@ -14,8 +14,7 @@ class KeyspaceWriter;
 
 // kNoLease unless it exists and is alive.
 Async<> find_live_lease(KeyspaceRun* run, const ApplyContext& context, int64_t alias, LeaseId* out);
-// The operation's `limit` is the number of leases that the shard may have. `code` says why it was
-// not granted.
+// `code` says why it was not granted.
 Async<> grant_lease(KeyspaceRun* run, const ApplyContext& context, const keyspace_op::Grant& grant,
                     uint64_t grace_ms, KvCode* code);
 // Gives a live lease exactly its TTL.

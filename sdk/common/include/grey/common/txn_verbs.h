@@ -1,5 +1,7 @@
 // What each verb of a transaction does. Validation, permissions, quotas and memory limits all
 // follow from this table, so a new verb declares it once.
+//
+// The rows are also part of the log's format and meaning: never change an existing one.
 #ifndef GREY_COMMON_TXN_VERBS_H_
 #define GREY_COMMON_TXN_VERBS_H_
 
@@ -15,7 +17,8 @@ struct TxnVerbTraits {
   bool writes = false;  // it can change the key
   // It carries a value that is stored, so it can add data and attach a lease.
   bool stores_value = false;
-  // Every replica reads the stored value and writes it again, however small the request is.
+  // Every replica reads the stored value and writes it again, however small the request is. Its log
+  // entry therefore has a limit for the size of that value.
   bool rewrites_value = false;
   uint32_t flags = 0;  // the KvTxnFlag values that it accepts
 
@@ -35,7 +38,7 @@ inline constexpr auto kTxnVerbTraits = std::to_array<TxnVerbTraits>({
     {.writes = true, .stores_value = true, .flags = kTxnStoreFlags},
     // erase
     {.writes = true},
-    // add, which returns the sum. A number is too short to count as a rewrite
+    // add, which returns the sum
     {.reads = true, .writes = true, .stores_value = true, .flags = kTxnStoreFlags},
     // append, which returns the length
     {.reads = true,
