@@ -274,7 +274,7 @@ SERVICE_MUTANTS = {
         "shard/versioned/unchanged_ranges.cc", "co_await search.scan_versions(true);", "if (!BUG) OLD"),
     "keyspace_never_repeats_write": ("shard/versioned/applied_keyspaces.cc", "run.wanted_bytes() != 0", "!BUG && OLD"),
     "delete_step_takes_new_keys": (
-        "shard/versioned/erase_step.cc", "item.mod_revision > range.number", "OLD && !BUG"),
+        "shard/versioned/erase_step.cc", "item.mod_revision > step.started_at", "OLD && !BUG"),
     "delete_step_skips_keys": (
         "versioned/stepwise_erase.cc", "string_of(reply->items.front().key) + '\\0';", "OLD if (BUG) ++next[2];"),
     "census_counts_nothing": (
