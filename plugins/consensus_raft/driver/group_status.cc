@@ -116,7 +116,8 @@ void GroupReplica::status(GroupStatus* out) noexcept {
   } else if (log_->lane().short_of_space()) {
     status.problem = "the disk is full: the Raft log cannot accept writes";
   } else if (host_->disk_nearly_full()) {
-    status.problem = "the disk is nearly full: writes other than deletes are refused";
+    status.problem =
+        "the disk is nearly full: writes other than deletes are refused while this replica leads";
   } else if (quorum_short_of_space()) {
     status.problem = "too few replicas have disk space: writes other than deletes are refused";
   }
