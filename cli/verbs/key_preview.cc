@@ -116,6 +116,16 @@ json::array branch_of(const json::object& txn, const char* name) {
   return branch->get_array();
 }
 
+// Whether it has operations and nothing else. A node refuses what remains of it without them.
+bool is_unconditional(const json::object& txn) {
+  const auto adds_nothing = [](const json::key_value_pair& each) {
+    const bool is_empty = each.value().is_null() || each.value() == json::array();
+    return each.key() == "then" || each.key() == "else" || (each.key() == "if" && is_empty);
+  };
+  return std::all_of(txn.begin(), txn.end(), adds_nothing) &&
+         !(branch_of(txn, "then").empty() && branch_of(txn, "else").empty());
+}
+
 }  // namespace
 
 void rehearse_operations(Context& context, const json::array& operations) {
@@ -142,7 +152,8 @@ bool rehearse_transaction(Context& context, const json::object& txn) {
   json::object conditions = txn;
   conditions["then"].emplace_array();
   conditions["else"].emplace_array();
-  const bool holds = is_true(send_harmless_transaction(context, conditions), "succeeded");
+  const bool holds =
+      is_unconditional(txn) || is_true(send_harmless_transaction(context, conditions), "succeeded");
   submit_unreachable(context, branch_of(txn, holds ? "else" : "then"));
   rehearse_operations(context, branch_of(txn, holds ? "then" : "else"));
   return holds;

@@ -230,7 +230,8 @@ class CommandTable(GreyctlTest):
         for line in ("cluster set --forget-repository {repository}", "backup run --to repository --retire",
                      "backup run --to repository --new-chain", "backup run --to agent --continuous", "kv del text",
                      "cluster split --to 7", "kv put a 1 --lease {lease}", "lease keep-alive {lease}",
-                     "kv put writable/a 1 --token-file app.token", "etcd keyspace create space --port 1"):
+                     "kv put writable/a 1 --token-file app.token", "etcd keyspace create space --port 1",
+                     "kv txn --then 'put a b'"):
             self.assertTrue(self.result(f"{line} --dry-run")["would_change"], line)
         self.result("kv put a 1 --lease {no_lease} --dry-run", 4)
         self.assertIn("order", [each["name"] for each in self.result("plugin test --list")["checks"]])
