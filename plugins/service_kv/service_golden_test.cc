@@ -424,6 +424,7 @@ TEST(GoldenBytesTest, AScanCountAndALinkListingAreDecoded) {
 TEST(GoldenBytesTest, ATruncatedRecordIsRefused) {
   const Samples samples;
   for (const auto& [name, sample] : samples.by_name) {
+    if (name == "view page request with form") continue;  // its last byte is an optional field
     EXPECT_EQ(sample.recode(sample.bytes.substr(0, sample.bytes.size() - 1)), std::nullopt) << name;
   }
 }

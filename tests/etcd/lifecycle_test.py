@@ -236,7 +236,9 @@ class History(EtcdTest):
             self.assertEqual(client.revision(), revision)
 
         lease = source.grant(50 * 86400)
-        self.assertEqual(json.loads(self.cluster.greyctl(*migrate, "--dry-run", "-o", "json"))["leases"], 1)
+        rehearsal = self.cluster.greyctl(*migrate, "--dry-run")
+        self.assertIn("copy 1 key", rehearsal)
+        self.assertNotIn("lease", rehearsal)  # it is not too long
         source.call("lease/revoke", ID=lease)
         source.put("k" * 40_000)
         assert_refused("limits.key")

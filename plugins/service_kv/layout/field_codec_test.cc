@@ -20,7 +20,7 @@ constexpr auto kTwoShortsFields = [](auto& codec, Is<std::vector<uint16_t>> auto
 TEST(FieldCodecTest, AListIsRefusedAboveItsLimit) {
   std::vector<uint16_t> numbers = {9};
   EXPECT_TRUE(decode_fields(view_of("\2\0\0\0\1\0\2\0"s), kTwoShortsFields, &numbers));
-  EXPECT_THAT(numbers, testing::ElementsAre(1, 2));
+  EXPECT_THAT(numbers, ::testing::ElementsAre(1, 2));
   const std::string three = encode_fields(kTwoShortsFields, std::vector<uint16_t>{1, 2, 3});
   EXPECT_FALSE(decode_fields(view_of(three), kTwoShortsFields, &numbers));
 }
@@ -39,12 +39,12 @@ TEST(FieldCodecTest, AListToTheEndKeepsTheItemsBeforeAnError) {
   FieldDecoder truncated(view_of(bytes));
   truncated.list_to_end(numbers, kPlainFields);
   EXPECT_FALSE(truncated.ok());
-  EXPECT_THAT(numbers, testing::ElementsAre(1, 2));
+  EXPECT_THAT(numbers, ::testing::ElementsAre(1, 2));
 
   FieldDecoder limited(view_of(std::string_view(bytes).substr(0, 4)));
   limited.list_to_end(numbers, kPlainFields, 1);
   EXPECT_FALSE(limited.ok());
-  EXPECT_THAT(numbers, testing::ElementsAre(1));
+  EXPECT_THAT(numbers, ::testing::ElementsAre(1));
 }
 
 TEST(FieldCodecTest, AFailedRequirementEmptiesTheLaterFields) {
