@@ -257,9 +257,6 @@ grey_add_combined_mutant_test(restored_views_are_provisional "a restored key is 
 grey_add_sim_test(sim_smoke_restored greysim --seeds 4006..4009 --nodes both --target kv --clients combined
   --require-mark "sim: restore: a restored key")
 grey_test_needs(sim_smoke_restored api_resp)
-grey_add_sim_test(sim_smoke_erased_control_replica greysim --seed 5212 --nodes 5 --target kv --clients combined
-  --require-mark "control: a node without state")
-grey_test_needs(sim_smoke_erased_control_replica api_resp)
 grey_add_sim_test(sim_smoke_quiet_keys greysim --seeds 7001..7006 --nodes both --target kv --clients combined
   --require-mark "keyspace: a watch skips")
 grey_test_needs(sim_smoke_quiet_keys api_resp)

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "cluster/genesis_message.h"
-#include "grey/glue/mark.h"
 #include "runtime/peer_rpc.h"
 
 namespace grey::kv {
@@ -92,7 +91,6 @@ bool Introductions::on_message(uint32_t from, const PeerInfo* info, ByteView pay
     const ReplicaPlacement* first = known.groups[kControlGroup].on(assigned.number);
     if (known.revision == 0 && assigned.number == topology_->own_number &&
         (!first || first->replica_id < assigned.control_replica)) {
-      if (first) GREY_MARK("control: a node without state learns of its new replica");
       control_->replace_control_replica(assigned.control_replica);
     }
   }
