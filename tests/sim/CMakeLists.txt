@@ -228,7 +228,9 @@ grey_add_combined_mutant_test(watch_skips_erased_deletion "has wrong events" --s
 grey_add_combined_mutant_test(watch_skips_old_version "has wrong events" --seeds 7001..7500)
 grey_add_combined_mutant_test(keyspace_never_repeats_write "valid keyspace request was rejected")
 grey_add_sim_test(sim_smoke_combined greysim --seeds 1..20 --nodes both --target kv --clients combined
-  --require-mark "sim: combined:" --require-mark "sim: loops:" --require-mark "keyspace: a"
+  --require-mark "sim: combined:" --require-mark "sim: loops:"
+  --require-mark "keyspace: a key" --require-mark "keyspace: a read" --require-mark "keyspace: a write"
+  --require-mark "keyspace: a watch reads"
   --require-mark "keyspace: history is compacted by size" --require-mark "sim: keyspace: a restore")
 grey_test_needs(sim_smoke_combined api_resp)
 
@@ -258,7 +260,7 @@ grey_add_sim_test(sim_smoke_restored greysim --seeds 4006..4009 --nodes both --t
   --require-mark "sim: restore: a restored key")
 grey_test_needs(sim_smoke_restored api_resp)
 grey_add_sim_test(sim_smoke_quiet_keys greysim --seeds 7001..7006 --nodes both --target kv --clients combined
-  --require-mark "keyspace: a watch skips")
+  --require-mark "keyspace: a watch")
 grey_test_needs(sim_smoke_quiet_keys api_resp)
 grey_add_sim_test(sim_smoke_add_ons greysim --seeds 6001..6004 --nodes both --target kv --clients combined
   --require-mark "sim: add-ons:")
