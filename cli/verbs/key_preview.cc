@@ -116,11 +116,12 @@ json::array branch_of(const json::object& txn, const char* name) {
   return branch->get_array();
 }
 
-// Whether it has operations and nothing else. A node refuses what remains of it without them.
+// Whether it has operations but no conditions. Without the operations, a node would refuse it.
 bool is_unconditional(const json::object& txn) {
   const auto adds_nothing = [](const json::key_value_pair& each) {
     const bool is_empty = each.value().is_null() || each.value() == json::array();
-    return each.key() == "then" || each.key() == "else" || (each.key() == "if" && is_empty);
+    if (each.key() == "if") return is_empty;
+    return each.key() == "then" || each.key() == "else" || each.key() == "on_error";
   };
   return std::all_of(txn.begin(), txn.end(), adds_nothing) &&
          !(branch_of(txn, "then").empty() && branch_of(txn, "else").empty());
