@@ -81,9 +81,14 @@ std::optional<Response> refuse_by_origin(const Request& request,
                           "\"" + host + "\" is not listed in plugins.options.http.hosts");
   }
   if (!is_foreign(request, host, ours)) return std::nullopt;
-  return error_response(
-      403, "forbidden",
-      "browser requests must be same-origin and use a host allowed by plugins.options.http.hosts");
+  if (is_foreign(request, host, true)) {
+    return error_response(403, "forbidden",
+                          "browser requests must be same-origin, and this one is not from \"" +
+                              host + "\"; a proxy must pass on the browser's Host header");
+  }
+  return error_response(403, "forbidden",
+                        "browser requests to \"" + host +
+                            "\" are refused until plugins.options.http.hosts lists that name");
 }
 
 bool is_own_host(const Request& request, const std::vector<std::string>& hosts,

@@ -29,6 +29,19 @@ TEST(WebPage, OfAnotherOriginIsRefused) {
   }
 }
 
+TEST(WebPage, IsToldWhichCheckFailed) {
+  const auto message = [](const char* host, const char* origin) {
+    return refuse_by_origin(from_page(host, origin), {}).value().text;
+  };
+  const std::string other_origin = message("10.0.0.1:8080", "http://grey.example");
+  EXPECT_NE(other_origin.find("same-origin"), std::string::npos) << other_origin;
+  EXPECT_EQ(other_origin.find("http.hosts"), std::string::npos) << other_origin;
+
+  const std::string unlisted_host = message("grey.example", "http://grey.example");
+  EXPECT_NE(unlisted_host.find("http.hosts"), std::string::npos) << unlisted_host;
+  EXPECT_EQ(unlisted_host.find("same-origin"), std::string::npos) << unlisted_host;
+}
+
 // By DNS its author lets a name of his own lead to this node: then it is the origin's own host.
 TEST(WebPage, WhoseHostIsMadeToLeadHereIsRefused) {
   EXPECT_EQ(refused(from_page("evil.example:8080", "http://evil.example:8080")), 403);
