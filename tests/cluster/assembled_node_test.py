@@ -219,7 +219,7 @@ plugins:
                 self.assertEqual(status, 2, output)
                 self.assertIn(lost, output)
                 self.assertNotIn("raft", output)
-                self.assertNotIn("no action needed", output)
+                self.assertNotIn("other replicas", output)
                 self.restart_unhealthy(node)
                 self.assertIn(message, self.run_ok(node, "cluster", "status", "-o", "json"))
                 with node.client(60) as client:
@@ -275,7 +275,7 @@ plugins:
             status, output = offline(node, command)
             self.assertEqual(status, expected, output)
             self.assertIn("restore a backup", output)
-            for promise in ("--accept-loss", "no action needed", "other replicas"):
+            for promise in ("--accept-loss", "other replicas"):
                 with self.subTest(command=command, promise=promise):
                     self.assertNotIn(promise, output)
 

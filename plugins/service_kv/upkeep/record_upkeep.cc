@@ -239,7 +239,8 @@ Status RecordUpkeep::compare_shards(const GenesisRecord& record, const ShardMap&
   const bool only_copy = std::max(log->copies(), copies_by_record(record, host_->files())) == 1;
   const char* remedy =
       only_copy ? "no other node has this data, so these shards stay unavailable"
-                : "no action needed: these replicas do not vote or lead until they have caught up";
+                : "once the node runs, these replicas catch up from the other replicas, and do not "
+                  "vote or lead until then";
   if (!behind.empty()) {
     tell(examiner, Damage::marked, engine ? engine : "",
          "the storage engine is missing entries already truncated from the log for " +
