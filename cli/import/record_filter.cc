@@ -112,7 +112,7 @@ bool RecordFilter::check_default_limits(const ImportRecord& record) {
 void RecordFilter::finish() {
   report_.skip(lock_keys_, "of locks or elections, which belong to a contender's lease");
   report_.skip(keyspace_keys_, "of etcd keyspaces, which greyctl etcd keyspace restore restores");
-  report_.skip(markers_, "whose only purpose is to reserve a namespace at the source");
+  report_.skip(markers_, "that only reserve a prefix at the source, such as a Redis database's");
   report_.skip(empty_keys_, "that --into would make empty");
   if (renamed_keys_ > 0) {
     report_.warn("renamed " + keys_text(renamed_keys_) + " from " +

@@ -69,7 +69,7 @@ class StagedImport {
   ImportCounts apply() {
     const ImportCounts counts = options_.dry_run ? planned_ : write();
     report_.skip(counts.leased, "with a live lease");
-    report_.skip(counts.markers, "whose present value reserves a namespace");
+    report_.skip(counts.markers, "that reserve a prefix, such as a Redis database's");
     report_.skip(counts.contended, "that other clients kept writing; stop them and import again");
     if (staged_ > 0 && !has_marker_) check_namespace();
     return counts;
@@ -248,8 +248,8 @@ class StagedImport {
     try {
       read_keys(context_.api(), {marker}, [&](size_t, const KeyState& state) {
         if (state.refusal || is_namespace_marker(marker, state.value)) return;
-        report_.warn("the namespace " + marker + " is not reserved, so Redis clients cannot " +
-                     "select it; run: greyctl kv put " + marker + " reserved");
+        report_.warn("the prefix " + marker + " is not reserved, so Redis clients cannot " +
+                     "select its database; run: greyctl kv put " + marker + " reserved");
       });
     } catch (const Failure& failure) {
       report_.warn("cannot check whether " + marker + " is reserved: " + failure.what());
