@@ -181,6 +181,6 @@ def alternate(clusters: dict[str, ScaleCluster], operation: str, rounds: int,
     for _ in range(rounds):
         for name, cluster in clusters.items():
             prepare(name)
-            runs[name].append(cluster.bench(operation, "--seconds", 2, warmup=1.5 if cluster.tls else 0.5))
+            runs[name].append(cluster.bench(operation, "--seconds", 2, warmup=4 if cluster.tls else 0.5))
     return {name: {**{key: statistics.median(run[key] for run in results) for key in results[0]},
                    "errors": sum(run["errors"] for run in results)} for name, results in runs.items()}
