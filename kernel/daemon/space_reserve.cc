@@ -1,8 +1,12 @@
 #include "daemon/space_reserve.h"
 
 #include <fcntl.h>
+#include <linux/btrfs.h>
+#include <linux/magic.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -68,6 +72,15 @@ uint64_t SpaceReserve::restore() const {
   return file.size();
 }
 
+void SpaceReserve::release_freed_space() const {
+  const OpenFile file(path_, 0);
+  struct statfs disk {};
+  if (::fstatfs(file.fd(), &disk) != 0 || disk.f_type != BTRFS_SUPER_MAGIC) return;
+  if (disk.f_bavail > disk.f_blocks / 4) return;
+  // Unlike syncfs, this neither waits nor flushes the data of other programs.
+  (void)::ioctl(file.fd(), BTRFS_IOC_START_SYNC, nullptr);
+}
+
 SpaceReserveKeeper::SpaceReserveKeeper(SpaceReserve reserve, grey::Loop* loop,
                                        grey::Workers* workers, grey::Meter* meter)
     : reserve_(std::move(reserve)),
@@ -87,6 +100,7 @@ void SpaceReserveKeeper::start() {
 void SpaceReserveKeeper::look() {
   (void)grey::submit(workers_, [reserve = reserve_, size = size_] {
     size->set(static_cast<double>(reserve.restore()));
+    reserve.release_freed_space();
   });
   timer_->arm(loop_->now_ns() + kLookNs);
 }

@@ -28,6 +28,9 @@ class SpaceReserve {
   uint64_t use_for_start() const;
   // Makes the file as large as there is ample room for. Returns its size. Blocking.
   uint64_t restore() const;
+  // btrfs counts the space of deleted files as free only after its next commit, which by default is
+  // up to 30 s away. Starts that commit if less than a quarter of the disk is free. Blocking.
+  void release_freed_space() const;
 
  private:
   std::string path_;

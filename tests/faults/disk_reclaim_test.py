@@ -161,13 +161,23 @@ class LongBtrfs(SmallDisks):
             file.truncate(size_mib << 20)
         try:
             command("mkfs.btrfs", "-q", image)
-            command("mount", "-o", "loop", image, directory)
+            command("mount", "-o", "loop,commit=300", image, directory)
         except (OSError, subprocess.CalledProcessError) as error:
             self.skipTest(f"cannot mount btrfs: {error}")
 
     def test_deletes_free_space(self):
         self.start(800)
         self.fill_and_delete_half()
+
+    def test_space_of_another_programs_deleted_file_is_used_before_the_next_commit(self):
+        self.start(800)
+        other = os.path.join(self.node.data_dir, "other")
+        # Enough stays free that no write fails, because btrfs commits early when one does.
+        command("fallocate", "--length", f"{self.free_mib()[0] - 40}MiB", other)
+        command("sync", "--file-system", other)
+        wait_until(lambda: self.client.put("key", b"value").status == 507, PATIENCE_S, "a refused put", 0.1)
+        os.remove(other)
+        self.check_writable(1)
 
     def test_quota(self):
         """statvfs does not show this quota: writes fail with EDQUOT on a disk that looks empty."""
