@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-from clusters import BenchError, Cluster, EtcdCluster
+from clusters import NODES, BenchError, Cluster, EtcdCluster
 from compare import Bench, build_load_generators, comma_list, median, note, number, require_real_disk
 from scale_cluster import ScaleCluster
 
@@ -32,6 +32,13 @@ def start_systems(options: argparse.Namespace, stack: ExitStack) -> Systems:
     systems: Systems = {
         name: (ScaleCluster(folder / str(slot), str(Path(build).resolve()), "rocksdb", options.keys, slot=slot),
                programs["grey"]) for slot, (name, build) in enumerate(builds.items())}
+    for setting in options.shared_commits:
+        slot = len(systems)
+        variant = ScaleCluster(folder / str(slot), options.build_dir, "rocksdb", options.keys, slot=slot)
+        for node in NODES:
+            with open(variant.config_file(node), "a", encoding="utf-8") as config:
+                config.write(f"  options: {{kv: {{shared_commits: {setting}}}}}\n")
+        systems[setting] = (variant, programs["grey"])
     if "etcd" in options.systems:
         systems["etcd"] = (EtcdCluster(str(folder)), programs["etcd"])
     for name, (cluster, program) in systems.items():
@@ -65,6 +72,8 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build-dir", default=str(Path(__file__).resolve().parents[2] / "build/release"))
     parser.add_argument("--baseline", help="the build directory of another version")
+    parser.add_argument("--shared-commits", nargs="+", default=[], choices=["any_home", "none"],
+                        help="add a cluster of this build for each of these values of shared_commits")
     parser.add_argument("--no-etcd", dest="systems", action="store_const", const=["grey"], default=["grey", "etcd"])
     parser.add_argument("--no-build", action="store_true", help="use the load generators that are in --build-dir")
     parser.add_argument("--loads", type=comma_list, default=list(LOADS), help=f"comma-separated ({','.join(LOADS)})")
