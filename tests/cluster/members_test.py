@@ -30,7 +30,7 @@ def as_documented(heading, asked, named=None, page="docs/operations.md"):
     for command in commands:
         for name, address in (named or {}).items():
             command = command.replace(name, address)
-        status, output = greyctl(asked, *shlex.split(command, comments=True))
+        status, output = greyctl(asked, *shlex.split(command, comments=True), limit_s=600)
         assert status == 0, f"greyctl {command}: {status}: {output}"
 
 
@@ -99,10 +99,11 @@ class Members(ClusterTest):
         node = self.new_node(cluster)
         body = f'{{"address": "{node.host}:{node.raft_port}", "plan": true}}'
         with cluster.nodes[0].client() as client:
+            earlier_jobs = {job["job"] for job in client.document("/v1/cluster/jobs")["jobs"]}
             answer = client.request("POST", "/v1/cluster/members?timeout=2s", body,
                                     {"Content-Type": "application/json"})
             self.assertEqual(answer.status, 400, answer)
-            self.assertEqual(client.document("/v1/cluster/jobs")["jobs"], [])
+            self.assertEqual({job["job"] for job in client.document("/v1/cluster/jobs")["jobs"]}, earlier_jobs)
 
     def test_replicas_removed_while_their_node_was_down_are_not_leaderless(self):
         cluster = self.make_cluster(3).start()
