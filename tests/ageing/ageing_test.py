@@ -4,10 +4,16 @@ import base64
 import os
 import re
 import statistics
+import subprocess
+import sys
 import time
+from pathlib import Path
 
 from stepped_cluster import MIB, PATIENCE_S, Settings, SteppedCluster, harness, series_of, usage_of, written_bytes
 import churn
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / "faults"))
+import namespaces  # noqa: E402
 
 DAY_S = 86_400
 # By how much the last third of the year may exceed the middle third: a factor, and an amount.
@@ -61,7 +67,27 @@ class Churn(harness.ClusterTest):
                 self.assertLessEqual(last, middle * (SAMPLE_FACTOR if Settings.sample else factor) + amount)
 
 
+def device_bytes_written(directory):
+    """What the block device has written, including the file system's journal."""
+    subprocess.run(["sync", "--file-system", directory], check=True)
+    device = os.stat(directory).st_dev
+    sectors = Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat").read_text().split()[6]
+    return 512 * int(sectors)
+
+
 class Quiet(harness.ClusterTest):
+    def mount_own_disk(self, directory):
+        """A process's write_bytes counts whole folios, even if the file system writes only one block of them."""
+        if reason := namespaces.why_no_own_mounts():
+            self.skipTest(f"cannot mount a disk: {reason}")
+        image = f"{directory}.image"
+        os.makedirs(directory)
+        for command in (["mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0,lazy_journal_init=0", image, "3G"],
+                        ["mount", "-o", "loop", image, directory]):
+            subprocess.run(command, check=True, capture_output=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", directory], check=True)
+        os.chmod(directory, 0o750)
+
     def wait_for_background_writes(self):
         """A compaction takes real time. Stepping on would put many minutes of flushes into each of its seconds."""
         node = self.cluster.nodes[0]
@@ -81,8 +107,10 @@ class Quiet(harness.ClusterTest):
             self.wait_for_background_writes()
 
     def test_a_nearly_idle_node_writes_less_than_1_gb_a_day(self):
-        cluster = self.cluster = self.own(SteppedCluster(1, 32)).serve()
+        cluster = self.cluster = self.own(SteppedCluster(1, 32))
         node = cluster.nodes[0]
+        self.mount_own_disk(node.data_dir)
+        cluster.serve()
         for batch in range(200):
             cluster.administer("POST", "/v1/batch?timeout=30s", {"ops": [
                 {"put": {"key": f"data/{batch}/{i}", "value": base64.b64encode(os.urandom(2250)).decode()}}
@@ -90,9 +118,9 @@ class Quiet(harness.ClusterTest):
         minutes = 120
         with node.client(PATIENCE_S) as client:
             self.put_every_ten_seconds(client, 30)  # the engine settles the loaded data
-            before = written_bytes(node)
+            before = device_bytes_written(node.data_dir)
             self.put_every_ten_seconds(client, minutes)
-        written = written_bytes(node) - before
+        written = device_bytes_written(node.data_dir) - before
         daily_gb = written * DAY_S / (60 * minutes) / 1e9
         harness.report(f"{written / MIB:.0f} MiB in {minutes} minutes beside 150 MB of data: {daily_gb:.2f} GB a day")
         self.assertLess(daily_gb, 1)
