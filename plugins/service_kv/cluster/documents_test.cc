@@ -1,6 +1,8 @@
 // The documents of the API, as whole nodes answer them.
 #include "cluster/documents.h"
 
+#include <algorithm>
+
 #include "testing/service_fixture.h"
 
 namespace grey::kv {
@@ -37,7 +39,14 @@ TEST_F(ServiceTest, StatusNamesANodeThatCameBackWithAnOlderCopy) {
   EXPECT_EQ(status.document.at("state"), "healthy");
   const auto& problems = status.document.at("problems").as_array();
   ASSERT_EQ(problems.size(), 1u);
-  EXPECT_EQ(problems[0], "node-2: started with a rolled-back data directory and is catching up");
+  EXPECT_EQ(problems[0], "node-2: started with a rolled-back data directory and has caught up");
+
+  servers[1]->consensus->installed = false;
+  const JsonAnswer behind = document(1, "cluster/status");
+  EXPECT_EQ(
+      std::ranges::count(behind.document.at("problems").as_array(),
+                         "node-2: started with a rolled-back data directory and is catching up"),
+      1);
 }
 
 TEST_F(ServiceTest, WhatAllReplicasOfANodeHaveInCommonIsSaidOnce) {

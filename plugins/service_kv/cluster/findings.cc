@@ -81,17 +81,26 @@ class ProblemFinder {
     found_.push_back(std::move(problem));
   }
 
+  // A node that has caught up is still reported, because the cause may be a disk that ignores
+  // syncs.
   void add_rollbacks() {
-    Problem problem{ProblemCode::rolled_back,
-                    "started with a rolled-back data directory and is catching up"};
+    Problem catching_up{ProblemCode::rolled_back,
+                        "started with a rolled-back data directory and is catching up"};
+    Problem caught_up{ProblemCode::rolled_back,
+                      "started with a rolled-back data directory and has caught up"};
     for (const auto& [number, node] : view_.reports) {
+      const bool is_behind = std::ranges::any_of(node.groups, [](const GroupReport& group) {
+        return group.older_copy && !group.installed;
+      });
+      Problem& problem = is_behind ? catching_up : caught_up;
       for (const GroupReport& group : node.groups) {
         if (!group.older_copy) continue;
         problem.nodes.insert(number);
         problem.groups.insert(group.group);
       }
     }
-    add_for_nodes(std::move(problem));
+    add_for_nodes(std::move(catching_up));
+    add_for_nodes(std::move(caught_up));
   }
 
   void add_node_notices() {

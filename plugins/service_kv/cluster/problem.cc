@@ -33,7 +33,8 @@ constexpr ProblemKind kProblemKinds[] = {
      "Use another member. If the shutdown is unexpected, read this node's log.", kOnNode,
      kJournalCommand},
     {ProblemCode::rolled_back, "node.rolled_back", kWarning,
-     "The node is catching up from the other replicas. Keep them running until it is done.",
+     "Keep the other nodes running until this one has caught up, and find out what rolled its data "
+     "back. This warning stays until the node restarts.",
      kOnClient, "greyctl cluster wait --limit 1h"},
     {ProblemCode::node_other, "node.problem", kWarning, "The node's log has the details.", kOnNode,
      kJournalCommand, kStopsNode},

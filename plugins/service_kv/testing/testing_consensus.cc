@@ -193,7 +193,7 @@ void TestGroup::status(GroupStatus* out) noexcept {
   out->applied_index = machine_->applied().index;
   out->commit_index = truth().committed.size();
   out->last_index = truth().committed.size();
-  out->installed = 1;
+  out->installed = consensus_->installed;
   out->configuration_committed = 1;
   out->writable = leads && consensus_->decree->writable ? 1 : 0;
   out->no_read_quorum = leads && !consensus_->decree->readable ? 1 : 0;

@@ -126,6 +126,7 @@ class TestConsensus final : public testkit::Service<Consensus> {
   bool failed = false;                    // its replicas
   const char* problem = "";               // of all groups here
   bool older_copy = false;                // they were found to be one
+  bool installed = true;                  // false while its replicas catch up
   bool behind = false;                    // its replicas apply nothing
   bool filled = false;                    // leaders are still sending it snapshots
   std::set<uint32_t> aging;               // groups that hear nothing new of what is committed
