@@ -98,10 +98,15 @@ class LostShards(ClientTest):
         self.assertEqual(run.connect().incr(lost), 1)
         for proxy in (run.proxy, spare):
             proxy.script("POST", then=NO_QUORUM)
-        stuck = [client.start("incr", lost) for _ in range(CALLERS)]
+        # Few callers come first, because a pool that is full may close any connection.
+        stuck = [client.start("incr", lost) for _ in range(4)]
+        eventually(lambda: len({seen.session for seen in spare.seen}) == len(stuck))
+        client.put(run.name, "")
+        self.assertTrue(is_open(warm))
+        stuck += [client.start("incr", lost) for _ in range(CALLERS - len(stuck))]
         eventually(lambda: len({seen.session for seen in spare.seen}) == CALLERS)
         client.put(f"{{{lost}}}/same-sessions", "", repeat=70)
-        self.assertEqual((is_open(warm), spare.requests("PUT")), (True, []))
+        self.assertEqual(spare.requests("PUT"), [])
         run.proxy.script("POST", *[DROP_RESPONSE] * 8)
         spare.script("")
         self.assertEqual(sorted(each.result(PATIENCE_S) for each in stuck), list(range(2, CALLERS + 2)))
