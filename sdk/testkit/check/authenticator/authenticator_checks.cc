@@ -51,8 +51,8 @@ void check_valid_token(const Job& job) {
   if (response.find(R"("identity":"user:)") == std::string::npos) {
     job.notes->wrong("the token of --say was refused: " + response.substr(response.find('{')));
   }
+  node.end();  // greyd writes its log in the background, so the log is complete only now
   if (node.has_logged(job.request)) job.notes->wrong("the log contains the token");
-  node.end();
 }
 
 void check_forged_tokens(const Job& job) {
