@@ -76,7 +76,8 @@ class Daemon {
   static constexpr uint64_t kDrainTimeoutMs = 41'000;  // 30 s of it for voters that catch up
   static constexpr uint64_t kPeersTimeoutMs = 1'000;
   static constexpr uint64_t kStopTimeoutMs = 20'000;  // of all after the drain
-  static constexpr uint64_t kEndTimeoutMs = kDrainTimeoutMs + kPeersTimeoutMs + kStopTimeoutMs;
+  static constexpr uint64_t kEndTimeoutMs =
+      kDrainTimeoutMs + RelayDrain::kLimitNs / 1'000'000 + kPeersTimeoutMs + kStopTimeoutMs;
 
   explicit Daemon(const DaemonParts& parts);
   ~Daemon();
@@ -112,6 +113,7 @@ class Daemon {
 
   // Loop 0; the first call counts.
   void begin_stop();
+  void drain_relay();
   void stop_peers();
   void stop_plugins();
 

@@ -24,6 +24,7 @@
 #include "grey/transport.h"
 #include "peers/claims.h"
 #include "peers/foreign_contacts.h"
+#include "peers/relay_drain.h"
 
 namespace greyd {
 
@@ -141,6 +142,7 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
   // Runs `action` on that loop for its links, if there is such a loop.
   void on_loop(uint32_t index, std::function<void(LoopLinks&)> action);
   ForeignContacts& foreign() { return foreign_; }
+  RelayDrain& relay_drain() { return relay_drain_; }
   Claims& claims() { return claims_; }
   // Has the open claims to be this node settled; all links are told.
   void call_back(uint32_t number);
@@ -200,6 +202,7 @@ class PeerLinks final : public grey::Implements<grey::Peers>, private grey::Acce
   RoutesFace routes_face_{this};
   EncryptionRuleFace encryption_rule_{this};
   ForeignContacts foreign_{this, world_.loops[0]};
+  RelayDrain relay_drain_{world_.loops[0], world_.log, beat_ns()};
   grey::ExpulsionObserver* expulsion_observer_ = nullptr;  // loop 0
 
   grey::StripedMutex handlers_mutex_;

@@ -33,6 +33,9 @@ void RelayService::forward(uint32_t from, const RelayMessage& message) {
   RelayHeader header = message.header;
   header.forwarded = true;
   header.node = from;
+  if (header.kind == RelayKind::ack) {
+    links_->owner().relay_drain().record_use(links_->loop()->now_ns());
+  }
   if (links_->send_to_relay(message.header.node, header, &message.body, 1).ok()) return;
   if (header.kind != RelayKind::ping && header.kind != RelayKind::data) return;
   header.node = message.header.node;

@@ -1,5 +1,7 @@
 // Links through a third member.
 #include <array>
+#include <chrono>
+#include <future>
 
 #include "peers/loop_links.h"
 #include "peers/peer_links_fixture.h"
@@ -70,6 +72,15 @@ class RelayTest : public PeerLinksTest {
     });
     return relayed;
   }
+  std::future<grey::Status> drain(Node& node) {
+    const auto result = std::make_shared<std::promise<grey::Status>>();
+    std::future<grey::Status> future = result->get_future();
+    harness_.loops.on(0, [&] {
+      node.links->relay_drain().wait(
+          grey::completion([result](grey::Status status) { result->set_value(status); }));
+    });
+    return future;
+  }
   void forget_downs() {
     harness_.loops.on(0, [&] { first().downs.clear(); });
   }
@@ -135,6 +146,23 @@ TEST_F(RelayTest, LosingTheRelayIsReported) {
   end(*members_[3]);
   first().wait([&] { return first().was_told(2, grey::PeerDown::unreachable); });
   EXPECT_EQ(first().send(0, 2, "lost").code, grey::StatusCode::unreachable);
+}
+
+TEST_F(RelayTest, ARelayDrainsWhenTheDirectLinkIsUp) {
+  forget_downs();
+  std::future<grey::Status> drained = drain(*members_[3]);
+  // Two beats are 500 ms.
+  ASSERT_EQ(drained.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
+  for (const auto& filter : *filters_) filter->block("");
+  ASSERT_TRUE(drained.get().ok());
+  end(*members_[3]);
+  first().wait([&] { return !first().up.contains(3); });
+  harness_.loops.on(0, [&] { EXPECT_FALSE(first().was_told(2, grey::PeerDown::unreachable)); });
+}
+
+TEST_F(RelayTest, ALinkThatStaysCutDelaysOnlyItsRelayAndNotForever) {
+  EXPECT_EQ(drain(first()).wait_for(std::chrono::seconds(0)), std::future_status::ready);
+  EXPECT_EQ(drain(*members_[3]).get().code, grey::StatusCode::timed_out);
 }
 
 TEST_F(RelayTest, ARestartBehindTheRelayIsReported) {

@@ -38,6 +38,14 @@ class CutLink(ClusterTest):
         self.network.heal()
         wait_until(direct, PATIENCE_S, "direct links")
 
+    def restart_relay(self, cluster):
+        relay = cluster.nodes[2]
+        relay.stop()
+        self.assertIn("delaying shutdown by up to 5 s: other nodes relay", relay.log())
+        relay.start()
+        cluster.wait_healthy(PATIENCE_S)
+        self.expect_relay(cluster)
+
     def test_dropped_then_rejected_packets(self):
         cluster = self.make_cluster(3, {"shards: 32": f"shards: {SHARDS}"}, network=self.network).start()
         cluster.wait_healthy(PATIENCE_S)
@@ -54,6 +62,7 @@ class CutLink(ClusterTest):
         self.network.reset(0, 1)
         self.network.reset(1, 0)
         self.expect_relay(cluster)
+        self.restart_relay(cluster)
         self.heal_under_load(cluster)
 
 

@@ -344,7 +344,10 @@ void SimDaemon::stop_next(size_t left, bool draining, std::function<void()> done
       stop_next(loaded_.size(), false, done);
     });
   };
-  if (left == 0) return peers_->stop(completion(next));
+  if (left == 0) {
+    const auto stop_links = [this, next](Status) { peers_->stop(completion(next)); };
+    return peers_->relay_drain().wait(completion(stop_links));
+  }
   Plugin* plugin = loaded_[left - 1].plugin.get();
   if (draining) {
     plugin->drain(completion(next));
