@@ -83,17 +83,20 @@ void RecoveryOperator::choose_victims() {
   }
 }
 
-// A member that missed the admission of every other survivor refuses their connections, until its
-// bootstrap_peers name one. This operator edits no configuration, and treats it as lost.
+// A member refuses the connections of a survivor whose admission it has missed, until its
+// bootstrap_peers name that node. This operator edits no configuration. It treats a member that can
+// connect to no other survivor as lost.
 void RecoveryOperator::add_stranded_members() {
   const MembersJudge& judge = cluster_->members_judge();
   std::set<uint32_t> survivors;
   for (const auto& [number, member] : judge.state().members) {
     if (!is_lost(number) && !judge.known_to(number).empty()) survivors.insert(number);
   }
-  const auto survives = [&survivors](uint32_t member) { return survivors.contains(member); };
   for (const uint32_t member : std::set(survivors)) {
-    if (survivors.size() == 1 || std::ranges::any_of(judge.known_to(member), survives)) continue;
+    const auto accepts = [&](uint32_t other) {
+      return survivors.contains(other) && judge.known_to(other).contains(member);
+    };
+    if (survivors.size() == 1 || std::ranges::any_of(judge.known_to(member), accepts)) continue;
     lost_.insert(cluster_->machine_of(member));
     survivors.erase(member);
   }
