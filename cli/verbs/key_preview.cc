@@ -119,9 +119,9 @@ json::array branch_of(const json::object& txn, const char* name) {
 // Whether it has operations but no conditions. Without the operations, a node would refuse it.
 bool is_unconditional(const json::object& txn) {
   const auto adds_nothing = [](const json::key_value_pair& each) {
-    const bool is_empty = each.value().is_null() || each.value() == json::array();
-    if (each.key() == "if") return is_empty;
-    return each.key() == "then" || each.key() == "else" || each.key() == "on_error";
+    if (each.key() == "if") return each.value() == json::array();
+    if (each.key() == "on_error") return each.value() == "abort" || each.value() == "continue";
+    return each.key() == "then" || each.key() == "else";
   };
   return std::all_of(txn.begin(), txn.end(), adds_nothing) &&
          !(branch_of(txn, "then").empty() && branch_of(txn, "else").empty());

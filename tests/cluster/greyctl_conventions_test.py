@@ -169,6 +169,9 @@ class CommandTable(GreyctlTest):
         (self.work / "idle.token").write_text(self.cluster.create_identity("idle"))
         (self.work / "keys.jsonl").write_text('{"key":"app/1","value":"imported"}\n')
         (self.work / "plan.json").write_text('{"digest":"1"}')
+        fields = {"abort": {"on_error": "abort"}, "misspelled": {"on_error": "abrot"}, "null": {"if": None}}
+        for name, field in fields.items():
+            (self.work / f"{name}.json").write_text(json.dumps({"then": [{"get": {"key": "a"}}], **field}))
         for key in ("text", "old/1", "app/1", "app/2"):
             self.cluster.put(key, "words")
         for line in ("access role set unused", "access grant cert:app --role app", "quota set app/ --bytes 1MiB",
@@ -233,6 +236,8 @@ class CommandTable(GreyctlTest):
                      "kv put writable/a 1 --token-file app.token", "etcd keyspace create space --port 1",
                      "kv txn --then 'put a b'"):
             self.assertTrue(self.result(f"{line} --dry-run")["would_change"], line)
+        for name, code in (("abort", 0), ("misspelled", 1), ("null", 1)):
+            self.result(f"kv txn {name}.json --dry-run", code)
         self.result("kv put a 1 --lease {no_lease} --dry-run", 4)
         self.assertIn("order", [each["name"] for each in self.result("plugin test --list")["checks"]])
         self.assertEqual(self.result("plugin test missing.so", 2)["error"]["code"], "usage")
