@@ -97,11 +97,13 @@ void PartialFaults::request(uint32_t machine, uint64_t serial) {
 
 void PartialFaults::check(uint32_t machine, const ClientRequest& request,
                           const ClientAnswer& answer, uint64_t latency_ns) {
-  ++requests_;
   const SimOptions& options = cluster_->options();
   const bool needs_every_disk =
       request.kind == OpKind::put && write_quorum(options) == replication_factor(options);
-  if (latency_ns > kSlowRequestNs && !needs_every_disk) ++slow_requests_;
+  if (!needs_every_disk) {
+    ++requests_;
+    if (latency_ns > kSlowRequestNs) ++slow_requests_;
+  }
   const std::string where = request.key + " at " + cluster_->node(machine).name();
   if (answer.kind != ClientAnswer::Kind::done) {
     cluster_->fail("not live: " + where + " fails although a majority is reachable");
