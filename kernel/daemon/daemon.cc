@@ -400,15 +400,17 @@ void Daemon::begin_stop() {
   own_entry_.stop();
   signals_.expect_end_within(kEndTimeoutMs);
   reserve_.stop();
-  lifecycle_.drain(kDrainTimeoutMs * 1'000'000, [this] { drain_relay(); });
+  if (!peers_ || exit_status_ != 0) return drain_plugins();
+  // Before the plugins drain, or the leaderships that they hand over would return during the wait.
+  peers_->relay_drain().wait(grey::completion([this](grey::Status) { drain_plugins(); }));
 }
 
-void Daemon::drain_relay() {
-  if (!peers_) return stop_plugins();
-  peers_->relay_drain().wait(grey::completion([this](grey::Status) { stop_peers(); }));
+void Daemon::drain_plugins() {
+  lifecycle_.drain(kDrainTimeoutMs * 1'000'000, [this] { stop_peers(); });
 }
 
 void Daemon::stop_peers() {
+  if (!peers_) return stop_plugins();
   grey::Loop* loop = loops_.loop(0);
   peers_timer_ = grey::Ref<grey::Timer>::adopt(loop->make_timer(&peers_timeout_));
   peers_timer_->arm(loop->now_ns() + kPeersTimeoutMs * 1'000'000);

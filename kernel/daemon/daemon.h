@@ -113,7 +113,7 @@ class Daemon {
 
   // Loop 0; the first call counts.
   void begin_stop();
-  void drain_relay();
+  void drain_plugins();
   void stop_peers();
   void stop_plugins();
 

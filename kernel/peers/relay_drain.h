@@ -17,15 +17,17 @@ class RelayDrain {
  public:
   // A cut link keeps its relay in use indefinitely.
   static constexpr uint64_t kLimitNs = 5'000'000'000;
+  // Enough for acknowledgements that a busy machine delays.
+  static constexpr uint64_t kQuietBeats = 4;
 
   // `loop` and `log` are borrowed. Every relayed link is acknowledged once per `beat_ns`.
   RelayDrain(grey::Loop* loop, grey::Log* log, uint64_t beat_ns)
       : loop_(loop), log_(log), beat_ns_(beat_ns) {}
 
   // This node has forwarded the acknowledgement of a relayed link. Any thread.
-  void record_use(uint64_t now_ns) { used_until_ns_ = now_ns + 2 * beat_ns_; }
-  // Completes once no link has used this node for two beats, possibly within the call, or after
-  // kLimitNs. Call it once, on `loop`.
+  void record_use(uint64_t now_ns) { used_until_ns_ = now_ns + kQuietBeats * beat_ns_; }
+  // Completes once no link has used this node for kQuietBeats, possibly within the call, or
+  // after kLimitNs. Call it once, on `loop`.
   void wait(grey::Completion* done);
 
  private:

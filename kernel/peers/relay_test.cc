@@ -151,7 +151,6 @@ TEST_F(RelayTest, LosingTheRelayIsReported) {
 TEST_F(RelayTest, ARelayDrainsWhenTheDirectLinkIsUp) {
   forget_downs();
   std::future<grey::Status> drained = drain(*members_[3]);
-  // Two beats are 500 ms.
   ASSERT_EQ(drained.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
   for (const auto& filter : *filters_) filter->block("");
   ASSERT_TRUE(drained.get().ok());

@@ -305,8 +305,10 @@ void SimDaemon::on_group(uint32_t group, std::function<void(Group*)> function) {
 void SimDaemon::stop(std::function<void()> done) {
   serving_ = false;
   stopping_ = true;
-  process_->loop(0)->enqueue(
-      [this, done] { stop_groups([this, done] { stop_next(loaded_.size(), true, done); }); });
+  const auto drain = [this, done](Status) {
+    stop_groups([this, done] { stop_next(loaded_.size(), true, done); });
+  };
+  process_->loop(0)->enqueue([this, drain] { peers_->relay_drain().wait(completion(drain)); });
 }
 
 void SimDaemon::stop_groups(std::function<void()> done) {
@@ -344,10 +346,7 @@ void SimDaemon::stop_next(size_t left, bool draining, std::function<void()> done
       stop_next(loaded_.size(), false, done);
     });
   };
-  if (left == 0) {
-    const auto stop_links = [this, next](Status) { peers_->stop(completion(next)); };
-    return peers_->relay_drain().wait(completion(stop_links));
-  }
+  if (left == 0) return peers_->stop(completion(next));
   Plugin* plugin = loaded_[left - 1].plugin.get();
   if (draining) {
     plugin->drain(completion(next));
