@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
 """Runs a steady mixed load with frequent backups, and checks that memory, disk use and descriptors level off.
 
-It fails if a peak in the last third of the run exceeds that of the middle third by more than 10%.
+It fails if a 90th percentile in the last third of the run exceeds that of the middle third by more than 10%.
+Peaks are not comparable: a rare sample falls into a compaction, which briefly stores the data twice.
 """
 import argparse
 import contextlib
 import os
 import pathlib
 import random
+import statistics
 import sys
 import time
 
@@ -35,6 +37,11 @@ def usage_of(node: Node) -> list[float]:
 
 def peaks_of(samples: list[list[float]]) -> list[float]:
     return [max(column) for column in zip(*samples)]
+
+
+def levels_of(samples: list[list[float]]) -> list[float]:
+    """The 90th percentile of each resource."""
+    return [statistics.quantiles(column, n=10, method="inclusive")[-1] for column in zip(*samples)]
 
 
 def sample_under_load(load: MixedLoad, minutes: float) -> list[list[float]]:
@@ -75,10 +82,10 @@ def main() -> int:
         cluster.start().wait_healthy(PATIENCE_S)
         samples = sample_under_load(MixedLoad(cluster, pause_s=1), arguments.minutes)
         third = len(samples) // 3
-        peaks = list(zip(RESOURCES, peaks_of(samples[third:-third]), peaks_of(samples[-third:])))
-        for name, middle, last in peaks:
-            print(f"peak {name}: {middle:.0f} in the middle third, {last:.0f} in the last")
-        failed = any(last > middle * TOLERANCE for _, middle, last in peaks)
+        levels = list(zip(RESOURCES, levels_of(samples[third:-third]), levels_of(samples[-third:])))
+        for name, middle, last in levels:
+            print(f"90th percentile of {name}: {middle:.0f} in the middle third, {last:.0f} in the last")
+        failed = any(last > middle * TOLERANCE for _, middle, last in levels)
     finally:
         cluster.close(keep=failed or arguments.keep)
     return int(failed)
