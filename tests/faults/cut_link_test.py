@@ -1,15 +1,26 @@
 #!/usr/bin/env python3
 """Two of three nodes cannot reach each other, and every node still serves every shard."""
+import time
+
 import namespaces
 import paths  # noqa: finds the harness
-from harness import ClusterTest, main, on_each, shard_tags, wait_until
+from harness import ClusterTest, Unanswered, main, on_each, shard_tags, wait_until
 
 PATIENCE_S = 60
 SHARDS = 6
+RELAY_WAIT_S = 5
 
 
 def problems(node):
     return " ".join(node.document("/v1/cluster/status")["problems"])
+
+
+def accepts_a_write(node):
+    try:
+        with node.client() as client:
+            return client.put("probe", "value").status == 200
+    except Unanswered:
+        return False
 
 
 class CutLink(ClusterTest):
@@ -40,7 +51,11 @@ class CutLink(ClusterTest):
 
     def restart_relay(self, cluster):
         relay = cluster.nodes[2]
-        relay.stop()
+        signalled = time.monotonic()
+        relay.process.terminate()
+        wait_until(lambda: not accepts_a_write(relay), PATIENCE_S, "the end of the relay's service", 0.1)
+        self.assertGreaterEqual(time.monotonic() - signalled, RELAY_WAIT_S, "the relay drained before its wait ended")
+        self.assertEqual(relay.wait_exit(), 0)
         self.assertIn("delaying shutdown by up to 5 s: other nodes relay", relay.log())
         relay.start()
         cluster.wait_healthy(PATIENCE_S)
