@@ -92,7 +92,7 @@ Status SwimMembership::start(ErrorText* error) noexcept {
   // Encrypted gossip begins only with the first key, but visit() always lists this node.
   MemberState self{};
   std::memcpy(self.node_id, identity_of(host()).node_id, sizeof(self.node_id));
-  snapshot_ = {self};
+  snapshot_.assign(1, self);
   if (may_be_plain_) begin();
   return ok_status();
 }

@@ -205,7 +205,7 @@ Call start_publish(Connection* connection, const Arguments& words) {
   if (!error.empty()) return connection->refuse(error);
   Call call;
   call.work = std::make_shared<PublishWork>(*connection, words[1], words[2]);
-  call.keys = {0};
+  call.keys.assign(1, 0);
   call.is_direct = true;
   call.changes = true;
   return call;

@@ -133,7 +133,7 @@ class Planner {
       return replica->node == wish_.to;
     });
     if (asked != others.end()) {
-      others = {*asked};
+      others = std::vector<const ReplicaReport*>{*asked};
     } else if (others.empty() || (wish_.to != 0 && !wish_.all)) {
       plan_.refusal =
           bad_request((others.empty() ? "no other node has a" : name(wish_.to) + " has no") +

@@ -279,8 +279,8 @@ ControlState control_state_of(const GenesisRecord& record, uint32_t level) {
   if (record.admission.number != 0) {
     // It knows nothing but where its replica of the control group belongs, which tells the rest.
     state.groups.resize(settings.shards + size_t{1});
-    state.groups[kControlGroup].replicas = {
-        {record.admission.control_replica, record.admission.number, ReplicaRole::learner}};
+    state.groups[kControlGroup].replicas.assign(
+        1, {record.admission.control_replica, record.admission.number, ReplicaRole::learner});
     return state;
   }
   for (uint32_t group = 0; group <= settings.shards; ++group) {

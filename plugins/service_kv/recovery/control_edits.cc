@@ -82,7 +82,7 @@ bool is_latest_recovery(const ControlState& state, const RecoveryPlan& plan) {
 
 void place_empty_replica(GroupTarget* target, uint32_t node) {
   ++target->generation;
-  target->replicas = {{target->next_replica_id++, node, ReplicaRole::voter}};
+  target->replicas.assign(1, {target->next_replica_id++, node, ReplicaRole::voter});
   target->former.clear();
 }
 
