@@ -60,6 +60,14 @@ def build(name: str, minutes: float, command: str, needs: Sequence[str] = ()) ->
     return Campaign(f"build-{name}", minutes, [command], needs)
 
 
+def release_build(arch: str) -> str:
+    """Fails on a compiler warning. Grey's objects are removed first, so that the compiler cache repeats theirs."""
+    log = f"build/dist-{arch}.log"
+    return (f"rm -rf build/dist-{arch}/grey && mkdir -p build && "
+            f"packaging/build-release.sh --arch {arch} --output build/dist 2>&1 | tee {log} && "
+            f"! grep ': warning: ' {log}")
+
+
 BUILDS = [
     build("product", 11, "packaging/build.sh --preset release installable greyd_next grey_bench grey_judge "
                          "stepped_clock"),
@@ -69,8 +77,8 @@ BUILDS = [
     build("tsan-product", 12, "packaging/build.sh --preset tsan product"),
     build("tsan-tests", 25, "packaging/build.sh --preset tsan gtests", ["build-tsan-product"]),
     build("fuzz", 25, "packaging/build.sh --preset fuzz fuzz_targets"),
-    build("amd64", 35, "rm -rf build/dist && packaging/build-release.sh --arch amd64 --output build/dist"),
-    build("arm64", 35, "packaging/build-release.sh --arch arm64 --output build/dist", ["build-amd64"]),
+    build("amd64", 35, "rm -rf build/dist && " + release_build("amd64")),
+    build("arm64", 35, release_build("arm64"), ["build-amd64"]),
 ]
 
 CTEST = [
