@@ -99,6 +99,7 @@ class KeyspaceRequest final : private CallWindow::Call {
     window_ = head_.writes ? &all.writes : is_stale ? &all.stale_reads : &all.reads;
     if (head_.verb == KvVersionedVerb::keep_alive) window_ = &all.keep_alives;
     call_.found_large = [this] { window_->mark_large(this); };
+    call_.takes_turns = true;
     started_ns_ = client_->loop->now_ns();
     if (window_->try_enter(this)) send();
   }

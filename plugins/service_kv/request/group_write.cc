@@ -129,14 +129,12 @@ WaitReason GroupRoute::propose(Operation* operation) {
   return WaitReason::none;
 }
 
-// It gives up before its deadline, so that the client gets a definite refusal.
 WaitReason GroupRoute::wait_as_large_write(Operation* operation) {
   const uint64_t now_ns = host_->loop()->now_ns();
   uint64_t& give_up_ns = operation->write().gate_limit_ns;
-  if (give_up_ns == 0)
-    give_up_ns = now_ns + (std::max(operation->deadline_ns, now_ns) - now_ns) / 4 * 3;
+  if (give_up_ns == 0) give_up_ns = large_write_wait_limit_ns(now_ns, operation->deadline_ns);
   if (now_ns < give_up_ns) return WaitReason::large_write;
-  operation->message = "too many large values are being written; nothing was written. Retry later";
+  operation->message = kTooManyLargeWrites;
   complete(operation, KvCode::busy);
   return WaitReason::none;
 }

@@ -14,6 +14,7 @@
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <utility>
@@ -25,6 +26,14 @@
 #include "request/rewrite_budget.h"
 
 namespace grey::kv {
+
+inline constexpr char kTooManyLargeWrites[] =
+    "too many large values are being written; nothing was written. Retry later";
+
+// When a waiting write gives up: before its deadline, so that the client gets a definite refusal.
+inline uint64_t large_write_wait_limit_ns(uint64_t now_ns, uint64_t deadline_ns) {
+  return now_ns + (std::max(deadline_ns, now_ns) - now_ns) / 4 * 3;
+}
 
 // On the group's loop.
 class LargeWriteGate {

@@ -15,6 +15,8 @@ class RewriteBudget {
  public:
   explicit RewriteBudget(std::function<uint64_t()> limit) : limit_(std::move(limit)) {}
 
+  uint64_t limit() const { return limit_(); }
+
   // The first shard that was refused goes next, as long as it keeps asking. One rewrite of any size
   // fits, and a shard that cannot commit only slows the others. `engine_admits` has the last word.
   template <typename Admits>

@@ -17,6 +17,7 @@
 #include "request/forward_message.h"
 #include "request/group_route.h"
 #include "request/key_gate.h"
+#include "request/large_write_queue.h"
 #include "request/lease_calls.h"
 #include "request/listing_queue.h"
 #include "request/peer_states.h"
@@ -111,6 +112,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   // For ages that are told: a loop's time may be from before a pause in which the request came.
   uint64_t exact_now_ns() const { return shared_->host->clock()->monotonic_ns(); }
   ListingQueue* listings() { return &listings_; }
+  LargeWriteQueue* large_writes() { return &large_writes_; }
   // How many groups here have operations that are not answered, of whomever, and how many nodes'
   // answers wait for their link.
   uint64_t in_hand() const;
@@ -251,6 +253,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   TopologyWait topology_wait_{&calls_};
   TxnResolver resolver_{&calls_};
   LeaseCalls lease_calls_{&calls_};
+  LargeWriteQueue large_writes_{&calls_, [this] { return shared_->rewrites.limit(); }};
   std::map<uint64_t, std::string> undecided_messages_;  // by group
 
   uint32_t routes_stopping_ = 0;

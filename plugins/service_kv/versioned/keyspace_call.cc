@@ -7,6 +7,7 @@
 #include "grey/glue/mark.h"
 #include "layout/short_revisions.h"
 #include "request/keyspace_read.h"
+#include "request/large_write_gate.h"
 #include "shard/versioned/keyspace_keys.h"
 #include "txn/level_wait.h"
 
@@ -69,11 +70,23 @@ class KeyspaceAttempts {
     allowance_bytes_ = is_read() ? memory_.first_allowance(1) : UINT64_MAX;
   }
 
-  void prepare_larger_write(uint64_t bytes) {
+  // False: its turn has not come in time.
+  Async<bool> prepare_larger_write(uint64_t bytes) {
     GREY_MARK("keyspace: a write is repeated with a larger allowance");
     call_.limits.allowance_bytes = static_cast<uint32_t>(bytes);
     if (call_.found_large) call_.found_large();
+    if (!place_) place_.emplace(router_->large_writes(), root());
+    if (needs_turn(bytes)) {
+      memory_.trim(0);  // older writes may need this memory
+      const uint64_t limit_ns =
+          large_write_wait_limit_ns(router_->calls()->now_ns(), call_.deadline_ns);
+      const bool has_turn = co_await place_->take_turn(std::min(bytes, kMaxEntryBytes), limit_ns);
+      if (!has_turn) co_return false;
+    }
     prepare_write(bytes);
+    // A client that does not read its responses must not delay the others.
+    if (missing_bytes_ && call_.account && call_.account->is_paused() != 0) place_->end_turn();
+    co_return true;
   }
 
   void prepare_larger_read(uint64_t bytes) {
@@ -123,6 +136,17 @@ class KeyspaceAttempts {
   }
 
  private:
+  // An attempt at a range reads a whole page, however small its allowance is.
+  bool needs_turn(uint64_t allowance_bytes) const {
+    constexpr uint64_t kCheapAllowanceBytes = 1 << 20;
+    if (!call_.takes_turns) return false;
+    if (allowance_bytes > kCheapAllowanceBytes) return true;
+    const auto is_range = [](const KvVersionedOperation& each) { return each.end.size != 0; };
+    KeyspaceCommand command;
+    return decode_keyspace_command(call_.command.view(), &command) &&
+           std::ranges::any_of(command.operations, is_range);
+  }
+
   uint64_t expected_result_bytes() const {
     if (!call_.returns_values) return 0;
     return std::min<uint64_t>(memory_.expected_bytes(), call_.limits.allowance_bytes);
@@ -146,6 +170,7 @@ class KeyspaceAttempts {
   KeyspaceCommandHead head_;
   const OperationKind kind_;
   const uint64_t bytes_;
+  std::optional<LargeWriteQueue::Place> place_;
   ResultMemory memory_;
   uint64_t allowance_bytes_ = UINT64_MAX;
   std::optional<uint64_t> missing_bytes_;
@@ -174,9 +199,14 @@ Async<> run_keyspace_call(Router* router, KeyspaceCall call, KeyspaceDone done) 
       if (!is_granted) co_return fail(KvCode::busy, kNoResultMemory);
     }
     const ShardReply sent = co_await attempts.send();
+    if (sent->code == kOverAllowance && sent->is_write()) {
+      const bool has_turn = co_await attempts.prepare_larger_write(sent->wanted_allowance);
+      if (has_turn) continue;
+      if (router->calls()->stopping()) co_return fail(KvCode::starting, "");
+      co_return fail(KvCode::busy, kTooManyLargeWrites);
+    }
     if (sent->code == kResultWithheld) {
-      sent->is_write() ? attempts.prepare_larger_write(sent->wanted_allowance)
-                       : attempts.prepare_larger_read(sent->read().withheld_bytes);
+      attempts.prepare_larger_read(sent->read().withheld_bytes);
       continue;
     }
     if (sent->code == kMoved) co_return fail(KvCode::no_quorum, "the shard has been split; retry");

@@ -1,5 +1,5 @@
-// Carries one command to a keyspace's shard and returns its reply. It waits for the feature level
-// and for the memory of the result.
+// Carries one command to a keyspace's shard and returns its reply. It waits for the feature level,
+// for the turn of a large write, and for the memory of the result.
 #ifndef GREY_SERVICE_KV_VERSIONED_KEYSPACE_CALL_H_
 #define GREY_SERVICE_KV_VERSIONED_KEYSPACE_CALL_H_
 
@@ -23,6 +23,7 @@ struct KeyspaceCall {
   KeyspaceLimits limits = {};
   bool returns_values = false;                  // a write whose result needs the account's memory
   std::function<void()> found_large = nullptr;  // an attempt has exceeded its allowance
+  bool takes_turns = false;                     // if it is a large write; see LargeWriteQueue
 };
 
 // The reply has a message unless its code is `ok`.

@@ -88,6 +88,53 @@ TEST_F(LargeRequestTest, AnEraseInPartsDeletesMoreThanOneEntryCan) {
   EXPECT_EQ(count("", ops::kNoEnd), 1U);
 }
 
+// Many clients delete the same 3 MB, which takes five attempts until one of them has succeeded.
+struct EraseBurstTest : LargeRequestTest {
+  void SetUp() override {
+    LargeRequestTest::SetUp();
+    start();
+    fill(1000, std::string(3000, 'v'));
+    must(ops::put("single", std::string(2 * kFirstAllowanceBytes, 'v')));
+    entries_before = decree.groups[1].committed.size();
+    for (KeyspaceResponse& response : burst) submit(erase_all, &response);
+  }
+
+  // As a new client.
+  void submit(const KvVersionedOperation& operation, KeyspaceResponse* response) {
+    const uint64_t deadline_ns = world.now_ns + 30'000'000'000;
+    const KvVersionedRequest request{sizeof(request), 0, view_of("k"), &operation, 1, {},
+                                     deadline_ns};
+    sign_in("");
+    query_interface<KvVersioned>(caller.get())->submit(entry().loop(), &request, response);
+  }
+  size_t finished() const {
+    return std::ranges::count_if(burst, [](const auto& each) { return each.code.has_value(); });
+  }
+  bool finish_burst() {
+    return world.run_until([this] { return finished() == burst.size(); });
+  }
+
+  const KvVersionedOperation erase_all = ops::with(kKvWithItems, ops::erase("key", "kez"));
+  std::deque<KeyspaceResponse> burst = std::deque<KeyspaceResponse>(200);
+  size_t entries_before = 0;
+};
+
+TEST_F(EraseBurstTest, TheOldestFinishesBeforeTheOthersRepeatTheirAttempts) {
+  ASSERT_TRUE(finish_burst());
+  for (const KeyspaceResponse& response : burst) EXPECT_EQ(response.code, KvCode::ok);
+  EXPECT_EQ(burst.front().items.size(), 1000U);
+  EXPECT_LT(decree.groups[1].committed.size() - entries_before, 3 * burst.size());
+}
+
+TEST_F(EraseBurstTest, ARepeatedWriteOfOneKeyDoesNotWaitForTheBurst) {
+  KeyspaceResponse single;
+  submit(ops::with(kKvWithItems, ops::erase("single")), &single);
+  ASSERT_TRUE(world.run_until([&single] { return single.code.has_value(); }));
+  EXPECT_EQ(single.code, KvCode::ok);
+  EXPECT_LT(finished(), burst.size() / 2);
+  EXPECT_TRUE(finish_burst());
+}
+
 TEST_F(LargeRequestTest, ALeaseListsMoreKeysThanOneEntryCan) {
   start();
   must(ops::verb(ops::Verb::grant, 600'000, 7));
