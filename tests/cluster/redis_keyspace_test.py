@@ -122,6 +122,12 @@ class Keyspace(RedisClusterTest):
         fill(client, keys)
         self.assertEqual(client.pipe(["FLUSHALL"], ["EXISTS", *keys]), ["OK", 0])
 
+    def test_keys_matches_every_part_of_large_pages(self):
+        client = self.select(1)
+        keys = fill(client, [key.rjust(10_000, "k") for key in numbered("long", 500)])
+        self.assertTrue(client("KEYS", "*") == keys)
+        self.assertTrue(client("KEYS", "*7") == keys[7::10])
+
     def test_scan_options(self):
         client = self.select(1)
         keys = fill(client, numbered("k", 250))

@@ -1,7 +1,9 @@
 // SCAN, KEYS and RANDOMKEY.
 #include <algorithm>
+#include <span>
 #include <utility>
 
+#include "call_later.h"
 #include "command.h"
 #include "grey/common/memory_hold.h"
 #include "grey/glue/prefix.h"
@@ -16,7 +18,9 @@ namespace {
 constexpr uint32_t kMinScanCount = 100;
 constexpr uint32_t kMaxScanCount = 10'000;
 constexpr size_t kMaxListedKeys = 100'000;
-constexpr uint64_t kMatchedPageBytes = 256 << 10;
+constexpr uint64_t kMatchedPageBytes = 256 << 10;  // of keys, in one iteration of the event loop
+// Every page scans all shards, so a long result takes larger pages and matches them in parts.
+constexpr uint64_t kLaterPageBytes = 2 << 20;
 
 // Collects the keys that match a pattern.
 class KeyMatches {
@@ -27,7 +31,8 @@ class KeyMatches {
     const std::string prefix = literal_prefix(pattern_);
     return {prefix, behind_prefix(prefix)};
   }
-  void add(std::vector<KeyPage::Entry> entries) {
+  // Moves the keys that match.
+  void add(std::span<KeyPage::Entry> entries) {
     const Glob glob(pattern_);
     for (KeyPage::Entry& entry : entries) {
       if (!glob.matches(entry.key)) continue;
@@ -87,7 +92,7 @@ class ScanWork final : public KeyspaceWork {
 
   void page_read(KeyPage page) override {
     ScanPlaces& places = *source().context->places;
-    matches_.add(std::move(page.entries));
+    matches_.add(page.entries);
     reply.array(2);
     reply.bulk(
         std::to_string(page.rest ? places.keep(source().loop, owner_, page.rest->start) : 0));
@@ -114,9 +119,21 @@ class KeysWork final : public KeyspaceWork {
   }
 
   void page_read(KeyPage page) override {
-    matches_.add(std::move(page.entries));
-    memory_.resize(matches_.held_bytes());  // so that the next page waits if memory is scarce
-    if (!page.rest) {
+    page_ = std::move(page);
+    unmatched_ = page_.entries;
+    match_part();
+  }
+
+  void match_part() {
+    size_t count = 0;
+    for (uint64_t bytes = 0; count < unmatched_.size() && bytes <= kMatchedPageBytes; ++count) {
+      bytes += unmatched_[count].key.size();
+    }
+    matches_.add(unmatched_.first(count));
+    unmatched_ = unmatched_.subspan(count);
+    // So that the next page waits if memory is scarce.
+    memory_.resize(matches_.held_bytes() + (unmatched_.empty() ? 0 : kLaterPageBytes));
+    if (unmatched_.empty() && !page_.rest) {
       matches_.write(&reply);
       return finish();
     }
@@ -125,10 +142,19 @@ class KeysWork final : public KeyspaceWork {
       return fail("ERR result exceeds " + std::to_string(kMaxListedKeys) + " keys or " +
                   std::to_string(max_bytes) + " bytes; use SCAN");
     }
-    read(*page.rest, {kMaxScanCount, kMatchedPageBytes});
+    if (unmatched_.empty()) {
+      const KeyRange rest = *std::exchange(page_, {}).rest;
+      return read(rest, {kMaxScanCount, kLaterPageBytes});
+    }
+    call_later(source().loop, 0,
+               [hold = source().context->calls->hold(), this, self = shared_from_this()] {
+                 is_cancelled ? fail(kInterrupted) : match_part();
+               });
   }
 
   KeyMatches matches_;
+  KeyPage page_;
+  std::span<KeyPage::Entry> unmatched_;  // the end of `page_`
   MemoryHold memory_;
 };
 
