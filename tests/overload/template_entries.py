@@ -15,7 +15,7 @@ UNRESERVED_BYTES = 16_000  # the SDK reserves no memory for a request of this si
 # The protocol has no error codes, so these are the messages of the retryable ones.
 TEMPLATE_REFUSALS = ("^(too many requests are waiting|too many large values are being written|"
                      "no memory for the request|the timeout expired while|the shard has no leader with a quorum|"
-                     "the write was not acknowledged in time)")
+                     "the write was not acknowledged in time|other clients hold the memory that the response needs)")
 
 
 def protocol_ending_with(request: bytes, error: bytes) -> Protocol:
