@@ -15,9 +15,9 @@ namespace {
 namespace json = boost::json;
 
 // The elements of a member that the response may omit.
-const json::array& optional_array(const json::value& object, const std::string& name) {
+const json::array& optional_array(const json::value& object, const char* name) {
   static const json::array none;
-  const json::value* value = member(object, name.c_str());
+  const json::value* value = member(object, name);
   return value != nullptr && value->is_array() ? value->get_array() : none;
 }
 
@@ -97,11 +97,12 @@ std::string key_prefixes_text(const json::value& object, const std::string& perm
     return Failure(kFailed, "the response has an invalid '" + permission + "' prefix");
   };
   std::string list;
-  for (const json::value& prefix : optional_array(object, permission)) {
+  for (const json::value& prefix : optional_array(object, permission.c_str())) {
     if (!prefix.is_string()) throw invalid();
     append_list_item(list, key_prefix_text(prefix.get_string()));
   }
-  for (const json::value& encoded : optional_array(object, permission + "_base64")) {
+  const std::string encoded_field = permission + "_base64";
+  for (const json::value& encoded : optional_array(object, encoded_field.c_str())) {
     if (!encoded.is_string()) throw invalid();
     const std::optional<std::string> prefix = grey::from_base64(encoded.get_string());
     if (!prefix) throw invalid();

@@ -25,11 +25,11 @@ bool begins_import(ByteView payload) {
 Operation::Operation(OperationKind of_kind) : kind(of_kind) {
   if (is_write_kind(kind)) return;
   auto& detail = progress.emplace<ReadProgress>().of_kind;
-  if (kind == OperationKind::get) detail = GetProgress{};
-  if (kind == OperationKind::scan) detail = ScanProgress{};
-  if (kind == OperationKind::release) detail = ReleaseProgress{};
-  if (kind == OperationKind::keyspace_read) detail = KeyspaceReadProgress{};
-  if (is_poll_kind(kind)) detail = PollProgress{};
+  if (kind == OperationKind::get) detail.emplace<GetProgress>();
+  if (kind == OperationKind::scan) detail.emplace<ScanProgress>();
+  if (kind == OperationKind::release) detail.emplace<ReleaseProgress>();
+  if (kind == OperationKind::keyspace_read) detail.emplace<KeyspaceReadProgress>();
+  if (is_poll_kind(kind)) detail.emplace<PollProgress>();
 }
 
 bool Operation::may_put() const {

@@ -62,9 +62,11 @@ class RestoredScan final : public ScanDone {
     const std::unique_ptr<RestoredScan> self(this);
     if (!status.ok()) return target_->page(status, items, count, more);
     Arena arena;
-    std::vector<ScanItem> changed(items, items + count);
-    for (ScanItem& item : changed) {
+    std::vector<ScanItem> changed;
+    changed.reserve(count);
+    for (ScanItem item : std::span(items, count)) {
       if (is_user_key(item.key)) item.value = with_real_revision(item.value, revision_, &arena);
+      changed.push_back(item);
     }
     target_->page(status, changed.data(), count, more);
   }
