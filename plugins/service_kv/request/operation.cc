@@ -25,11 +25,17 @@ bool begins_import(ByteView payload) {
 Operation::Operation(OperationKind of_kind) : kind(of_kind) {
   if (is_write_kind(kind)) return;
   auto& detail = progress.emplace<ReadProgress>().of_kind;
-  if (kind == OperationKind::get) detail.emplace<GetProgress>();
-  if (kind == OperationKind::scan) detail.emplace<ScanProgress>();
-  if (kind == OperationKind::release) detail.emplace<ReleaseProgress>();
-  if (kind == OperationKind::keyspace_read) detail.emplace<KeyspaceReadProgress>();
-  if (is_poll_kind(kind)) detail.emplace<PollProgress>();
+  if (kind == OperationKind::get) {
+    detail.emplace<GetProgress>();
+  } else if (kind == OperationKind::scan) {
+    detail.emplace<ScanProgress>();
+  } else if (kind == OperationKind::release) {
+    detail.emplace<ReleaseProgress>();
+  } else if (kind == OperationKind::keyspace_read) {
+    detail.emplace<KeyspaceReadProgress>();
+  } else if (is_poll_kind(kind)) {
+    detail.emplace<PollProgress>();
+  }
 }
 
 bool Operation::may_put() const {
