@@ -19,8 +19,9 @@ constexpr uint32_t kMinScanCount = 100;
 constexpr uint32_t kMaxScanCount = 10'000;
 constexpr size_t kMaxListedKeys = 100'000;
 constexpr uint64_t kMatchedPageBytes = 256 << 10;  // of keys, in one iteration of the event loop
-// Every page scans all shards, so a long result takes larger pages and matches them in parts.
-constexpr uint64_t kLaterPageBytes = 2 << 20;
+// Every page scans all shards, so KEYS reads long keys in larger pages, and matches those in parts.
+constexpr uint64_t kLongKeyBytes = 1 << 10;
+constexpr uint64_t kLongKeysPageBytes = 2 << 20;
 
 // Collects the keys that match a pattern.
 class KeyMatches {
@@ -121,6 +122,8 @@ class KeysWork final : public KeyspaceWork {
   void page_read(KeyPage page) override {
     page_ = std::move(page);
     unmatched_ = page_.entries;
+    page_bytes_ = 0;
+    for (const KeyPage::Entry& entry : page_.entries) page_bytes_ += entry.key.size();
     match_part();
   }
 
@@ -131,8 +134,10 @@ class KeysWork final : public KeyspaceWork {
     }
     matches_.add(unmatched_.first(count));
     unmatched_ = unmatched_.subspan(count);
+    const bool has_long_keys = page_bytes_ >= kLongKeyBytes * page_.entries.size();
+    if (unmatched_.empty()) page_.entries = std::vector<KeyPage::Entry>();
     // So that the next page waits if memory is scarce.
-    memory_.resize(matches_.held_bytes() + (unmatched_.empty() ? 0 : kLaterPageBytes));
+    memory_.resize(matches_.held_bytes() + (unmatched_.empty() ? 0 : page_bytes_));
     if (unmatched_.empty() && !page_.rest) {
       matches_.write(&reply);
       return finish();
@@ -143,8 +148,8 @@ class KeysWork final : public KeyspaceWork {
                   std::to_string(max_bytes) + " bytes; use SCAN");
     }
     if (unmatched_.empty()) {
-      const KeyRange rest = *std::exchange(page_, {}).rest;
-      return read(rest, {kMaxScanCount, kLaterPageBytes});
+      const KeyRange rest = *page_.rest;
+      return read(rest, {kMaxScanCount, has_long_keys ? kLongKeysPageBytes : kMatchedPageBytes});
     }
     call_later(source().loop, 0,
                [hold = source().context->calls->hold(), this, self = shared_from_this()] {
@@ -154,6 +159,7 @@ class KeysWork final : public KeyspaceWork {
 
   KeyMatches matches_;
   KeyPage page_;
+  uint64_t page_bytes_ = 0;              // of its keys
   std::span<KeyPage::Entry> unmatched_;  // the end of `page_`
   MemoryHold memory_;
 };

@@ -65,8 +65,6 @@ class LargeWriteQueue::Place final : private Task {
   // Ends the previous turn, and waits for one of this size. False at the deadline, or if the scope
   // stops.
   Async<bool> take_turn(uint64_t bytes, uint64_t deadline_ns);
-  // Does nothing without a turn.
-  void end_turn();
 
  private:
   friend class LargeWriteQueue;
@@ -74,6 +72,7 @@ class LargeWriteQueue::Place final : private Task {
   enum class State { idle, waiting, running };
 
   void begin_turn();
+  void end_turn();
   void release();
   void run() noexcept override { end_turn(); }
 

@@ -75,8 +75,8 @@ class KeyspaceAttempts {
     GREY_MARK("keyspace: a write is repeated with a larger allowance");
     call_.limits.allowance_bytes = static_cast<uint32_t>(bytes);
     if (call_.found_large) call_.found_large();
-    if (!place_) place_.emplace(router_->large_writes(), root());
-    if (needs_turn(bytes)) {
+    if (call_.takes_turns && !place_) place_.emplace(router_->large_writes(), root());
+    if (place_ && needs_turn(bytes)) {
       memory_.trim(0);  // older writes may need this memory
       const uint64_t limit_ns =
           large_write_wait_limit_ns(router_->calls()->now_ns(), call_.deadline_ns);
@@ -85,7 +85,7 @@ class KeyspaceAttempts {
     }
     prepare_write(bytes);
     // A client that does not read its responses must not delay the others.
-    if (missing_bytes_ && call_.account && call_.account->is_paused() != 0) place_->end_turn();
+    if (missing_bytes_ && call_.account && call_.account->is_paused() != 0) place_.reset();
     co_return true;
   }
 
@@ -139,7 +139,6 @@ class KeyspaceAttempts {
   // An attempt at a range reads a whole page, however small its allowance is.
   bool needs_turn(uint64_t allowance_bytes) const {
     constexpr uint64_t kCheapAllowanceBytes = 1 << 20;
-    if (!call_.takes_turns) return false;
     if (allowance_bytes > kCheapAllowanceBytes) return true;
     const auto is_range = [](const KvVersionedOperation& each) { return each.end.size != 0; };
     KeyspaceCommand command;
