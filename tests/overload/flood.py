@@ -78,15 +78,19 @@ def positions(data: bytes, marker: bytes) -> Iterator[int]:
 
 
 class MarkerCount:
-    """Counts a marker in data that arrives in pieces."""
+    """Counts a marker in data that arrives in pieces. An HTTP chunk may also end inside the marker."""
+
+    CHUNK_BOUNDARY = re.compile(rb"\r\n[0-9a-f]{1,8}\r\n")
+    BOUNDARY_BYTES = 12
 
     def __init__(self, marker: bytes) -> None:
         self._marker = marker
         self._tail = b""
 
     def add(self, piece: bytes) -> int:
-        data = self._tail + piece
-        self._tail = data[1 - len(self._marker):]
+        data = self.CHUNK_BOUNDARY.sub(b"", self._tail + piece)
+        end = data[-len(self._marker) - self.BOUNDARY_BYTES:]
+        self._tail = end.rpartition(self._marker)[2]
         return data.count(self._marker)
 
 

@@ -11,7 +11,7 @@ import unittest
 
 from entry import Entry, command, http
 from etcd_entries import grpc
-from flood import CLOSED, EVENT_MARKER, GATEWAY, HTTP, REDIS, Error, Flood, Outcomes
+from flood import CLOSED, EVENT_MARKER, GATEWAY, HTTP, REDIS, Error, Flood, MarkerCount, Outcomes
 from http_entries import HEAD
 from overload_test import all_entries, parse_part, part_of
 from trial import Testbed
@@ -167,6 +167,13 @@ class MockServers(unittest.TestCase):
                 handler.wfile.write(EVENT_MARKER * sent)
 
             self.assertEqual(self.run_entry(watch, serve, changed.set), expected)
+
+    def test_an_event_counts_once_wherever_its_chunk_and_its_read_end(self):
+        for chunk_end in range(len(EVENT_MARKER) + 1):
+            body = EVENT_MARKER + EVENT_MARKER[:chunk_end] + b"\r\n3fa0\r\n" + EVENT_MARKER[chunk_end:]
+            for read_end in range(len(body) + 1):
+                count = MarkerCount(EVENT_MARKER)
+                self.assertEqual(count.add(body[:read_end]) + count.add(body[read_end:]) + count.add(b"\r\n"), 2)
 
 
 if __name__ == "__main__":
