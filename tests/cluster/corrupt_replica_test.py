@@ -6,7 +6,7 @@ import random
 import shutil
 import subprocess
 
-from harness import ClusterTest, Settings, main, wait_until
+from harness import Client, ClusterTest, Settings, main, wait_until
 
 VALUES = {f"key-{i:03}": random.Random(i).randbytes(4000).hex() for i in range(60)}
 VICTIM = "key-030"
@@ -165,7 +165,11 @@ class CorruptReplica(ClusterTest):
         undo()
         node.start()
         wait_until(lambda: node.state() == "healthy", 60, "the next check")
-        self.assertIn("passed a complete check", node.log(), "the mark did not survive the restart")
+        with Client(node.metrics_port) as scraper:
+            metrics = scraper.request("GET", "/metrics").body.decode()
+        self.assertRegex(metrics, r"(?m)^grey_kv_corrupt_replicas\S* 0$", "healthy before the check")
+        # The log is written in the background.
+        wait_until(lambda: "passed a complete check" in node.log(), 30, "the check of the mark from before the restart")
         self.check_listing(node)
 
     def restore(self, cluster, copy):
