@@ -23,6 +23,8 @@ namespace grey::testkit {
 namespace {
 
 constexpr size_t kFileBytes = 4 << 20;
+// RWF_DONTCACHE is a hint, so a few pages of a table of several MiB may stay.
+constexpr size_t kLeftoverBytes = 64 << 10;
 
 // A file as the system sees it.
 class OnDisk {
@@ -88,7 +90,7 @@ TEST_F(TableReads, UncachedOnesLeaveNothingInTheCache) {
     const rocks::UncachedReads uncached;
     EXPECT_EQ(read(0, kFileBytes), expected);
   }
-  EXPECT_EQ(OnDisk(path).cached_bytes(), 0u);
+  EXPECT_LE(OnDisk(path).cached_bytes(), kLeftoverBytes);
   EXPECT_EQ(read(0, kFileBytes), expected);
   EXPECT_EQ(OnDisk(path).cached_bytes(), kFileBytes);
   const rocks::UncachedReads uncached;
@@ -243,7 +245,9 @@ TEST_F(DatabaseReads, ThoseOfAViewLeaveNothingInTheCache) {
   view->submit_scan(host.loop(0), &request, &pages);
   ASSERT_TRUE(host.fake_loop().run_until([&] { return pages.items != 0; }));
   EXPECT_EQ(pages.items, 500u);
-  for (const std::string& path : tables()) EXPECT_EQ(OnDisk(path).cached_bytes(), 0u) << path;
+  for (const std::string& path : tables()) {
+    EXPECT_LE(OnDisk(path).cached_bytes(), kLeftoverBytes) << path;
+  }
   view = {};
 }
 
