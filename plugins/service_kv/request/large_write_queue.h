@@ -5,8 +5,8 @@
 // deadlines. Here a write keeps its place for all its attempts, so the oldest ones finish first.
 //
 // Each keyspace has its own queue. The allowances of its attempts in flight stay within a limit,
-// except that one attempt of any size fits. The oldest write never waits, because a younger one of
-// its connection may have a turn and be waiting for the oldest one's memory.
+// except that one attempt of any size fits. The oldest active write never waits, because a younger
+// one of its connection may have a turn and be waiting for the oldest one's memory.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_QUEUE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_QUEUE_H_
 
@@ -27,7 +27,7 @@ namespace grey::kv {
 // On the scope's loop. It outlives its places.
 class LargeWriteQueue {
  public:
-  // An attempt that takes longer is probably waiting for a leader or memory, and stops counting.
+  // An attempt that takes longer is probably waiting for a leader or memory, and steps aside.
   static constexpr uint64_t kMaxTurnNs = 2'000'000'000;
 
   class Place;
@@ -40,7 +40,8 @@ class LargeWriteQueue {
 
  private:
   struct Keyspace {
-    std::set<uint64_t> places;  // their numbers, oldest first
+    size_t place_count = 0;
+    std::set<uint64_t> active;  // the numbers of the places that have not stepped aside
     uint64_t running_bytes = 0;
     std::map<uint64_t, Place*> waiting;  // by number
   };
@@ -65,6 +66,9 @@ class LargeWriteQueue::Place final : private Task {
   // Ends the previous turn, and waits for one of this size. False at the deadline, or if the scope
   // stops.
   Async<bool> take_turn(uint64_t bytes, uint64_t deadline_ns);
+  // Ends the turn, and lets a younger write count as the oldest until the next take_turn(). The
+  // write keeps its age, which must agree with the order of its connection's memory claims.
+  void step_aside();
 
  private:
   friend class LargeWriteQueue;
@@ -72,9 +76,8 @@ class LargeWriteQueue::Place final : private Task {
   enum class State { idle, waiting, running };
 
   void begin_turn();
-  void end_turn();
   void release();
-  void run() noexcept override { end_turn(); }
+  void run() noexcept override { step_aside(); }
 
   LargeWriteQueue* const queue_;
   const Keyspaces::iterator keyspace_;

@@ -101,6 +101,22 @@ TEST_F(LargeWriteQueueTest, AStalledAttemptStopsCountingOnce) {
   EXPECT_EQ(finish('b'), "c+");
 }
 
+TEST_F(LargeWriteQueueTest, AWriteThatStepsAsideKeepsItsAge) {
+  EXPECT_EQ(ask('a', 200), "a+");
+  EXPECT_EQ(ask('b', 200), "");
+  EXPECT_EQ(run([this] { places.at('a').step_aside(); }), "b+");
+  EXPECT_EQ(ask('a', 800), "a+") << "b may be waiting for a's memory";
+}
+
+TEST_F(LargeWriteQueueTest, AStalledWriteDoesNotCountAsTheOldest) {
+  EXPECT_EQ(ask('a', 200), "a+");
+  run([this] { places.try_emplace('b', &queue, keyspace); });  // an attempt that needs no turn
+  wait(LargeWriteQueue::kMaxTurnNs);
+  EXPECT_EQ(ask('c', 10), "c+");
+  EXPECT_EQ(ask('d', 10), "d+");
+  EXPECT_EQ(ask('c', 200), "c+");
+}
+
 TEST_F(LargeWriteQueueTest, AWriteThatGivesUpLetsTheNextOnePass) {
   EXPECT_EQ(ask('a', 50), "a+");
   EXPECT_EQ(ask('b', 200, 10 * kQueueStepNs), "");

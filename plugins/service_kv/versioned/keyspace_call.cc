@@ -85,7 +85,8 @@ class KeyspaceAttempts {
     }
     prepare_write(bytes);
     // A client that does not read its responses must not delay the others.
-    if (missing_bytes_ && call_.account && call_.account->is_paused() != 0) place_.reset();
+    const bool is_blocked = missing_bytes_ && call_.account && call_.account->is_paused() != 0;
+    if (place_ && is_blocked) place_->step_aside();
     co_return true;
   }
 
