@@ -1,6 +1,7 @@
 // The limits that follow runtime.memory, and commands that wait for memory.
 #include <gtest/gtest.h>
 
+#include <array>
 #include <memory>
 #include <string>
 
@@ -30,6 +31,57 @@ TEST_F(MemoryLimitsTest, FollowTheNodesMemoryUpToTwoGibibytes) {
 TEST_F(MemoryLimitsTest, AMessageQueueGrowsWithTheLargestMessage) {
   host_.settings["runtime.memory"] = "256MiB";
   EXPECT_EQ(message_queue_limit(host_.config(), 256 << 20), kMaxPublishBytes + (8 << 20));
+}
+
+class PartlyReadReplyTest : public RespSessionTest {
+ protected:
+  static constexpr uint64_t kValueBytes = 4 << 20;
+
+  // The client stops reading just before the end of a reply.
+  void read_almost_all() {
+    stream_.takes_all = false;
+    kv_.value.assign(kValueBytes, 'v');
+    say("GET a\n");
+    stream_.take_all_but(100);
+    turn();
+  }
+};
+
+TEST_F(PartlyReadReplyTest, IsChargedWholeUntilItsLastByteIsSent) {
+  read_almost_all();
+  EXPECT_GE(budget_.used(), kValueBytes);
+  stream_.take();  // the session gets no event for this
+  EXPECT_TRUE(host_.fake_loop().run_until([this] { return budget_.used() < kValueBytes; }));
+}
+
+TEST_F(PartlyReadReplyTest, IsChargedBesideTheNextOne) {
+  read_almost_all();
+  say("GET b\n");
+  EXPECT_GE(budget_.used(), 2 * kValueBytes);
+  stream_.take_all_but(100);
+  turn();
+  EXPECT_GE(budget_.used(), kValueBytes);
+  EXPECT_LT(budget_.used(), 2 * kValueBytes);
+}
+
+TEST_F(PartlyReadReplyTest, EndsItsConnectionOnlyIfOthersNeedTheMemory) {
+  uint64_t now_ns = host_.loop(0)->now_ns();
+  const auto pass_seconds = [&](int count) {
+    for (int i = 0; i < count; ++i) session_->check_time(now_ns += 1'000'000'000);
+  };
+  read_almost_all();
+  pass_seconds(5);
+  EXPECT_FALSE(stream_.aborted);
+
+  const std::array accounts = {budget_.open_account(), budget_.open_account()};
+  MemoryHold overdrawn;
+  MemoryHold starved;
+  overdrawn.open(accounts[0].get());
+  starved.open(accounts[1].get());
+  ASSERT_TRUE(overdrawn.try_resize_first(budget_.limit()));
+  ASSERT_FALSE(starved.try_resize_first(kValueBytes));
+  pass_seconds(1);
+  EXPECT_TRUE(stream_.aborted);
 }
 
 TEST_F(MemoryLimitsTest, ATransactionThatWaitedForMemoryGetsTimeForAnAttempt) {

@@ -1,5 +1,6 @@
 #include "grey/common/pipelined_connection.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace grey {
@@ -11,6 +12,7 @@ constexpr uint64_t kDrainLimitNs = 4'000'000'000;
 constexpr size_t kKeptOutputBytes = 4096;
 constexpr size_t kUnreadChunkBytes = 16 << 10;
 constexpr uint64_t kUnreadChunkNs = 50'000'000;
+constexpr uint64_t kMinOutputPollNs = 2'000'000;
 // Requests that end at once would otherwise refill the pipeline without the loop polling again.
 constexpr uint32_t kRunsPerIteration = 3;
 
@@ -130,8 +132,24 @@ void PipelinedConnection::room() {
 
 void PipelinedConnection::account() {
   const Load now = load();
-  const uint64_t unsent = now.own_budget ? 0 : unsent_bytes();
-  charge_budget(now, now.request_bytes + now.buffered_bytes + unread_bytes_ + unsent);
+  const uint64_t unsent = unsent_bytes();
+  const uint64_t output = now.own_budget ? 0 : output_memory_.held_bytes(unsent);
+  charge_budget(now, now.request_bytes + now.buffered_bytes + unread_bytes_ + output);
+  if (output > unsent && !blocked_) poll_output();
+}
+
+// The stream does not report when the rest of a response has been sent, and other clients may be
+// waiting for its memory.
+void PipelinedConnection::poll_output() {
+  if (!output_poll_timer_)
+    output_poll_timer_ = Ref<Timer>::adopt(loop()->make_timer(&output_poll_));
+  const uint64_t now_ns = loop()->now_ns();
+  output_poll_timer_->arm(now_ns + std::max(idle_ns(now_ns) / 2, kMinOutputPollNs));
+}
+
+void PipelinedConnection::count_write(uint64_t bytes) {
+  exchanged_bytes_ += bytes;
+  output_memory_.add(bytes, unsent_bytes());
 }
 
 void PipelinedConnection::charge_budget(const Load& /*load*/, uint64_t held_bytes) {
@@ -141,14 +159,14 @@ void PipelinedConnection::charge_budget(const Load& /*load*/, uint64_t held_byte
 void PipelinedConnection::send(const Buffer& bytes) {
   flush();
   if (bytes.empty() || !stream()) return;
-  exchanged_bytes_ += bytes.size();
+  count_write(bytes.size());
   const BufferRef sent = bytes.ref();
   if (stream()->write_buffer(&sent).code == StatusCode::busy) blocked_ = true;
 }
 
 void PipelinedConnection::flush() {
   if (output_.empty()) return;
-  exchanged_bytes_ += output_.size();
+  count_write(output_.size());
   if (write(output_).code == StatusCode::busy) blocked_ = true;
   output_.clear();
   if (output_.capacity() > kKeptOutputBytes) std::string().swap(output_);
@@ -187,6 +205,7 @@ bool PipelinedConnection::is_stalled(uint64_t now_ns) {
 void PipelinedConnection::gone() {
   if (budget_) budget_->forget(this);
   blocked_ = false;
+  output_poll_timer_ = {};
   abandon_requests();
   account();
   schedule();

@@ -192,6 +192,17 @@ TEST_F(ApiSessionTest, UnreadResponsesAreChargedAndStopThePipeline) {
   EXPECT_TRUE(until([&] { return account().load.bytes == 0; }));
 }
 
+TEST_F(ApiSessionTest, APartlySentResponseIsChargedWhole) {
+  stream_.takes_all = false;
+  node_.kv.value.assign(kLargeBytes, 'v');
+  ask("ga;");
+  stream_.unsent = 1;
+  pass_seconds(1);
+  EXPECT_GE(account().load.bytes, kLargeBytes);
+  stream_.take();
+  EXPECT_TRUE(until([&] { return account().load.bytes == 0; }));
+}
+
 TEST_F(ApiSessionTest, EvictsAStalledReaderOnlyWhenOthersStarve) {
   block_on_responses();
   pass_seconds(10);

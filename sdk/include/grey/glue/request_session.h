@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "grey/glue/client_login.h"
+#include "grey/glue/output_memory.h"
 #include "grey/glue/request_buffer.h"
 #include "grey/glue/server_session.h"
 #include "grey/glue/session_memory.h"
@@ -152,7 +153,7 @@ class RequestSession : public ServerSession {
     if (!stream()) return;
     report();
     // A stream reports progress only after `busy`, so smaller backlogs are polled, with backoff.
-    if (is_blocked() || stream()->unsent_bytes() > kNegligibleBytes) {
+    if (is_blocked() || output_bytes() > kNegligibleBytes) {
       wake_after(std::min((loop()->now_ns() - written_ns_) / 2, kMaxPollNs));
     }
   }
@@ -211,9 +212,11 @@ class RequestSession : public ServerSession {
   }
   void send(std::string_view bytes) {
     pace_.add(bytes.size());
+    output_.add(bytes.size(), stream()->unsent_bytes());
     written_ns_ = loop()->now_ns();
     (void)write(bytes);  // is_blocked() applies a lower limit than `busy`
   }
+  uint64_t output_bytes() { return output_.held_bytes(stream()->unsent_bytes()); }
   bool is_blocked() const {
     return stream()->unsent_bytes() > (memory_.may_buffer() ? kMaxUnsentBytes : kNegligibleBytes);
   }
@@ -223,7 +226,7 @@ class RequestSession : public ServerSession {
     MemoryUsage usage{};
     usage.struct_size = sizeof(usage);
     usage.requests = current_bytes_ != 0 ? 1 : 0;
-    usage.bytes = held - std::min(held, memory_.reserved_bytes()) + stream()->unsent_bytes();
+    usage.bytes = held - std::min(held, memory_.reserved_bytes()) + output_bytes();
     // Pausing the account would stop the timeouts of a request that has begun.
     usage.is_blocked = current_bytes_ == 0 && !memory_.is_waiting() && is_blocked() ? 1 : 0;
     usage.is_half_closed = is_half_closed_ ? 1 : 0;
@@ -253,6 +256,7 @@ class RequestSession : public ServerSession {
   size_t current_bytes_ = 0;  // of the request in flight; 0: there is none
   uint32_t streak_ = 0;       // requests since the session last yielded the loop
   uint64_t started_ns_ = 0, written_ns_ = 0, drain_ends_ns_ = 0;
+  OutputMemory output_;
   TransferPace pace_{loop()->now_ns()};
 
   bool is_advancing_ = false, is_paused_ = false;

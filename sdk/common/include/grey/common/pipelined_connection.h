@@ -11,6 +11,8 @@
 
 #include "grey/common/host_load.h"
 #include "grey/glue/byte_budget.h"
+#include "grey/glue/output_memory.h"
+#include "grey/glue/plugin.h"
 #include "grey/glue/server_session.h"
 
 namespace grey {
@@ -116,6 +118,8 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   void hold_input(bool holds) { is_input_held_ = holds; }
   // Received from the client, and taken by it.
   uint64_t transferred_bytes() const { return exchanged_bytes_ - unsent_bytes(); }
+  // Whether a large response is partly sent. It occupies all its memory until it is complete.
+  bool is_sending_large() { return output_memory_.held_bytes(unsent_bytes()) > unsent_bytes(); }
 
   void room() override;
   void run() noexcept override;
@@ -127,6 +131,8 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   void resume();
   void throttle();
   bool is_stalled(uint64_t now_ns);
+  void count_write(uint64_t bytes);
+  void poll_output();
 
   ByteBudget* const budget_;
   const Limits limits_;
@@ -135,6 +141,9 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
   std::list<UnreadChunk> unread_;  // received behind a full pipeline
   uint64_t unread_bytes_ = 0;
   std::string output_;
+  OutputMemory output_memory_;
+  FunctionTask output_poll_{[this] { account(); }};
+  Ref<Timer> output_poll_timer_;
   std::shared_ptr<ServerSession> scheduled_;  // itself, until run()
   uint64_t scheduled_ns_ = 0;                 // the loop's time, which identifies an iteration
   uint32_t runs_ = 0;                         // in that iteration

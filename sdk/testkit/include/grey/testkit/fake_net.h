@@ -49,6 +49,11 @@ class FakeStream final : public Extensible<Stream> {
     unsent = 0;
     if (std::exchange(busy_, false)) handler_->on_writable(this);
   }
+  // The client takes all but so many bytes, which must be at most half of the unsent ones.
+  void take_all_but(uint64_t bytes) {
+    unsent = bytes;
+    if (std::exchange(busy_, false)) handler_->on_writable(this);
+  }
   size_t answers(std::string_view status = "HTTP/1.1 200") const {
     size_t count = 0;
     for (size_t at = 0; (at = sent.find(status, at)) != std::string::npos; ++at) ++count;
