@@ -42,11 +42,13 @@ target_compile_options(service_kv_testing PRIVATE $<$<NOT:$<CONFIG:Debug>>:-Og>)
 list(FILTER tests INCLUDE REGEX "_test\\.cc$")
 grey_add_test(service_kv_jobs_test LABELS unit LIBRARIES grey::testkit_sim
   SOURCES runtime/jobs_test.cc runtime/engine_pages.cc runtime/loops.cc runtime/scope.cc
-          request/large_write_queue_test.cc request/large_write_queue.cc)
+          request/large_write_queue_test.cc request/large_write_queue.cc
+          request/long_read_turns_test.cc request/long_read_turns.cc)
 target_include_directories(service_kv_jobs_test PRIVATE .)
 grey_add_test(service_kv_encryption_test SOURCES encryption/encryption_test.cc
   LIBRARIES service_kv_objects grey::testkit LABELS unit quick)
-list(REMOVE_ITEM tests runtime/jobs_test.cc request/large_write_queue_test.cc encryption/encryption_test.cc)
+list(REMOVE_ITEM tests runtime/jobs_test.cc request/large_write_queue_test.cc request/long_read_turns_test.cc
+     encryption/encryption_test.cc)
 set(keyspace_tests ${tests})
 list(FILTER keyspace_tests INCLUDE REGEX "(authentication|extension|reserved|versioned)/|^access/(admission|repository_access)_")
 list(REMOVE_ITEM tests ${keyspace_tests})

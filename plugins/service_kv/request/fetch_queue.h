@@ -13,6 +13,7 @@
 #include <list>
 
 #include "grey/glue/plugin.h"
+#include "request/long_read_turns.h"
 #include "request/operation.h"
 
 namespace grey::kv {
@@ -46,6 +47,9 @@ class FetchQueue final : private Task {
   // Removes a waiting operation.
   void leave(Operation* operation);
 
+  // For reads that keep their slots for many pages.
+  LongReadTurns* long_reads() { return &long_reads_; }
+
  private:
   static constexpr uint64_t kIterationBytes = 4 << 20;
 
@@ -70,6 +74,7 @@ class FetchQueue final : private Task {
   size_t next_lane_ = 0;
   Ref<Timer> timer_;  // only while reads wait
   bool resuming_ = false;
+  LongReadTurns long_reads_;
 };
 
 }  // namespace grey::kv

@@ -11,7 +11,7 @@ namespace grey::kv {
 
 namespace {
 
-class LiveKeyspaceRead final : private BatchRead {
+class LiveKeyspaceRead final : private BatchRead, private LongReadTurns::Reader {
  public:
   LiveKeyspaceRead(RouteHost* host, ShardReplica* replica, Operation* operation,
                    KeyspaceCommand command, std::function<void(Status)> done)
@@ -20,6 +20,7 @@ class LiveKeyspaceRead final : private BatchRead {
         generation_(replica->machine()->keyspaces().generation()),
         run_({batch(), &replica->machine()->txns().table(), true, true, operation->allowance_bytes},
              std::move(command)) {}
+  ~LiveKeyspaceRead() override { host()->fetches()->long_reads()->leave(this); }
 
   void start() { proceed(run_.start(run_keyspace_read(&run_, counts_.get()))); }
 
@@ -56,6 +57,14 @@ class LiveKeyspaceRead final : private BatchRead {
   }
 
   void batch_fetched() override {
+    if (!LongReadTurns::is_long(++fetch_count_, host()->loop()->now_ns() - started_ns_)) {
+      return continue_run();
+    }
+    host()->fetches()->long_reads()->wait(this);
+  }
+  void turn_begun() override { continue_run(); }
+
+  void continue_run() {
     // The same replica may have been closed and opened again, with a new machine.
     if (!replica()->has_data_of(operation()->read().reader) ||
         replica()->machine()->keyspaces().counts() != counts_ ||
@@ -72,6 +81,8 @@ class LiveKeyspaceRead final : private BatchRead {
 
   const std::shared_ptr<CountCache> counts_;
   const uint64_t generation_;
+  const uint64_t started_ns_ = host()->loop()->now_ns();
+  uint32_t fetch_count_ = 0;
   KeyspaceRun run_;
 };
 

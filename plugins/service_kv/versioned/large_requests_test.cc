@@ -63,6 +63,15 @@ TEST_F(LargeRequestTest, ACountAtAnOldRevisionFindsTheKeysDeletedSince) {
   EXPECT_EQ(count("", ops::kNoEnd), 1001U);
 }
 
+TEST_F(LargeRequestTest, CountsFromNearbyKeysAgreeWithTheRememberedOnes) {
+  constexpr int kKeys = 10'000;
+  start();
+  fill(kKeys);
+  for (const int first : {0, 1, 2, 128, 129, 130, 5000, 4999, 8191, 8192, 8193, 9999, 3}) {
+    EXPECT_EQ(count(key_of(first), ops::kNoEnd), static_cast<uint64_t>(kKeys - first)) << first;
+  }
+}
+
 TEST_F(LargeRequestTest, ARangeInPartsEndsEarlyAndContinues) {
   start();
   fill(1000, std::string(3000, 'v'));

@@ -1,5 +1,6 @@
 #include "shard/versioned/keyspace_txn.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 #include <vector>
@@ -233,13 +234,18 @@ Async<> KeyspaceTxn::count_rest(RangeWalk* walk, RangeCollector* collector,
   std::vector<CountCache::Mark> passed;
   bool is_indexed = false;
   co_await can_count_by_index(run_, &is_indexed);
+  // Every page leaves a mark. A range that is counted repeatedly starts with small pages, so that
+  // the next count from a nearby key finds a mark close to it.
+  constexpr uint32_t kRecountedPageKeys = 128;
+  uint32_t page_keys = known ? kRecountedPageKeys : kCountedPageKeys;
   ScannedRecords page;
   while (!walk->has_ended()) {
     passed.emplace_back(walk->position(), collector->count());
     uint64_t count = 0;
-    if (is_indexed) co_await walk->count_next(&count);
+    if (is_indexed) co_await walk->count_next(page_keys, &count);
     if (!is_indexed) co_await walk->next(kWalkPageKeys, kVersionHeadBytes, &page);
     collector->skip(is_indexed ? count : page.records.size());
+    page_keys = std::min(2 * page_keys, kCountedPageKeys);
   }
   if (known) collector->skip(known->second);
   if (!run_->is_stopped()) counts_->store(*listing, passed, collector->count());

@@ -11,7 +11,6 @@ namespace grey::kv {
 namespace {
 
 constexpr uint32_t kMaxRecentChanges = 4096;
-constexpr uint32_t kCountedPageKeys = 8192;
 constexpr uint32_t kReplacedPageKeys = 1024;
 constexpr uint64_t kRestoredPageBytes = 1 << 20;
 
@@ -69,9 +68,9 @@ Async<> RangeWalk::next(uint32_t limit, uint32_t value_bytes, ScannedRecords* pa
 
 // A key that is in the index and was created by the revision has existed ever since. Any other that
 // existed then has changed since.
-Async<> RangeWalk::count_next(uint64_t* count) {
+Async<> RangeWalk::count_next(uint32_t limit, uint64_t* count) {
   const ScanSpan span{index_key(user_key_in_data(span_.start)),
-                      index_key(user_key_in_data(span_.end)), kCountedPageKeys};
+                      index_key(user_key_in_data(span_.end)), limit};
   ScannedRecords index;
   co_await run_->scan_page(span, &index);
   std::erase_if(index.records, [this](const EngineRecord& record) {

@@ -14,6 +14,7 @@
 namespace grey::kv {
 
 inline constexpr uint32_t kWalkPageKeys = 2048;
+inline constexpr uint32_t kCountedPageKeys = 8192;
 
 // All keys are engine keys.
 class RangeWalk {
@@ -28,7 +29,7 @@ class RangeWalk {
   // A page may be empty, or exceed `limit`.
   Async<> next(uint32_t limit, uint32_t value_bytes, ScannedRecords* page);
   // Passes a page without reading its values. Only for a live run, a range and a complete index.
-  Async<> count_next(uint64_t* count);
+  Async<> count_next(uint32_t limit, uint64_t* count);
 
  private:
   // From a key to the first revision after revision_ that has changed it.
