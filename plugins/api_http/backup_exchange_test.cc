@@ -2,6 +2,9 @@
 // when they are not.
 #include <gtest/gtest.h>
 
+#include <array>
+
+#include "grey/common/memory_hold.h"
 #include "grey/testkit/fake_kv.h"
 #include "testing_requests.h"
 #include "testing_sessions.h"
@@ -125,6 +128,29 @@ TEST_F(BackupExchangeTest, SurvivesALongPauseOfItsClientButNotAnEndlessOne) {
   session->check_time(start_ns + 2 * limits.streamed_write_timeout_ns);
   turns();
   EXPECT_TRUE(backups.released);
+}
+
+TEST_F(BackupExchangeTest, IsNotEvictedWhileItsClientReadsTheEnd) {
+  backups.pieces = 1;
+  backups.piece_bytes = 4 << 20;
+  stream.takes_all = false;
+  stream.receive(kRequest);
+  turns();
+  stream.take_all_but(1000);
+  turns();
+  ASSERT_TRUE(stream.sent.ends_with("0\r\n\r\n"));
+
+  const std::array accounts = {budget.open_account(), budget.open_account()};
+  MemoryHold overdrawn;
+  MemoryHold starved;
+  overdrawn.open(accounts[0].get());
+  starved.open(accounts[1].get());
+  ASSERT_TRUE(overdrawn.try_resize_first(budget.limit()));
+  ASSERT_FALSE(starved.try_resize_first(backups.piece_bytes));
+  for (uint64_t seconds = 1; seconds <= 5; ++seconds) {
+    session->check_time(host.loop(0)->now_ns() + seconds * 1'000'000'000);
+  }
+  EXPECT_FALSE(stream.aborted);
 }
 
 TEST_F(BackupExchangeTest, OneThatFailsOnTheWayDoesNotSeemComplete) {

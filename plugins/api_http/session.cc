@@ -44,7 +44,11 @@ Session::~Session() {
 
 Session::Load Session::load() const {
   if (endless_ && pipeline_.empty()) return {.streaming = body_ != nullptr, .own_budget = true};
-  return {pipeline_.size(), pipeline_.held_bytes(), parser_.buffered(), body_ != nullptr};
+  return {.requests = pipeline_.size(),
+          .request_bytes = pipeline_.held_bytes(),
+          .buffered_bytes = parser_.buffered(),
+          .streaming = body_ != nullptr,
+          .streamed_output = streamed_ && pipeline_.empty()};
 }
 
 Session::Footprint Session::footprint() const {

@@ -80,7 +80,8 @@ bool AccountedConnection::must_yield_memory(uint64_t now_ns) {
   const uint64_t progress = transferred - std::exchange(transferred_at_check_, transferred);
   const uint64_t elapsed_ns = now_ns - std::exchange(checked_ns_, now_ns);
   // A streamed response holds one piece, and has its own timeout.
-  const bool awaits_reading = (blocked() || is_sending_large()) && !load().streaming;
+  const bool is_streamed = load().streaming || load().streamed_output;
+  const bool awaits_reading = (blocked() || is_sending_large()) && !is_streamed;
   const bool waits_for_client =
       awaits_reading || (input_.bytes() != 0 && !paused() && !has_unread());
   slow_checks_ = waits_for_client && progress < elapsed_ns / kSlowByteNs ? slow_checks_ + 1 : 0;

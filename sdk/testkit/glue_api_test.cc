@@ -17,6 +17,8 @@ class TestProtocol final : public ApiSession {
  public:
   TestProtocol(Stream* client, ApiContext* shared) : ApiSession(client, shared, kMaxBytes) {}
 
+  using ApiSession::respond;
+
   size_t searched_bytes = 0;
 
  private:
@@ -34,6 +36,7 @@ class TestProtocol final : public ApiSession {
     };
     if (request[0] == 'g') return get(argument, done);
     if (request[0] == 'p' || request[0] == '#') return put("key", argument, done);
+    if (request[0] == 'l') return;  // the test responds later
     if (request[0] == 'q') return respond_and_close("bye");
     const auto error = request[0] == 'a' ? login().authenticate(argument)
                                          : login().authorize(KvPermission::connect, "ping");
@@ -190,6 +193,13 @@ TEST_F(ApiSessionTest, UnreadResponsesAreChargedAndStopThePipeline) {
   EXPECT_TRUE(until([&] { return stream_.unsent != 0; }));
   stream_.take();
   EXPECT_TRUE(until([&] { return account().load.bytes == 0; }));
+}
+
+TEST_F(ApiSessionTest, DropsAResponseToAClientThatHasGone) {
+  ask("l;");
+  stream_.break_off();
+  session_->respond("late");
+  EXPECT_EQ(stream_.sent, "");
 }
 
 TEST_F(ApiSessionTest, APartlySentResponseIsChargedWhole) {

@@ -211,6 +211,7 @@ class RequestSession : public ServerSession {
     is_closing_ = true;
   }
   void send(std::string_view bytes) {
+    if (!stream()) return;
     pace_.add(bytes.size());
     output_.add(bytes.size(), stream()->unsent_bytes());
     written_ns_ = loop()->now_ns();

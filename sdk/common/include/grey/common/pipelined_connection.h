@@ -49,6 +49,7 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
     uint64_t buffered_bytes = 0;  // held for requests that are not complete
     bool streaming = false;       // a response body is being produced
     bool own_budget = false;      // unsent output is counted against another budget
+    bool streamed_output = false;  // unsent output belongs to a streamed response
   };
 
   virtual Load load() const = 0;
