@@ -10,6 +10,12 @@ constexpr size_t kMarksPerListing = 1024;
 constexpr size_t kMaxMarkKeyBytes = 512;
 constexpr uint64_t kMinCachedKeys = 1024;
 
+// The next count may start anywhere, so the remaining marks still cover the whole range.
+void drop_every_second(std::map<std::string, uint64_t>* marks) {
+  auto mark = marks->begin();
+  while (mark != marks->end() && ++mark != marks->end()) mark = marks->erase(mark);
+}
+
 }  // namespace
 
 std::optional<CountCache::Mark> CountCache::find(const Listing& listing,
@@ -30,12 +36,9 @@ void CountCache::store(const Listing& listing, const std::vector<Mark>& passed, 
     found = listings_.insert(listings_.end(), {listing, {}});
   }
   std::map<std::string, uint64_t>& marks = found->second;
-  // A listing moves forward, so the marks behind it are the least useful.
-  if (marks.size() >= kMarksPerListing / 2 && !passed.empty()) {
-    marks.erase(marks.begin(), marks.lower_bound(passed.front().first));
-  }
   const size_t stride = passed.size() / (kMarksPerListing / 2) + 1;
-  for (size_t i = 0; i < passed.size() && marks.size() < kMarksPerListing; i += stride) {
+  if (marks.size() + passed.size() / stride >= kMarksPerListing) drop_every_second(&marks);
+  for (size_t i = 0; i < passed.size(); i += stride) {
     if (passed[i].first.size() <= kMaxMarkKeyBytes)
       marks[passed[i].first] = total - passed[i].second;
   }
