@@ -57,7 +57,10 @@ class LiveKeyspaceRead final : private BatchRead, private LongReadTurns::Reader 
   }
 
   void batch_fetched() override {
-    if (!LongReadTurns::is_long(++fetch_count_, host()->loop()->now_ns() - started_ns_)) {
+    // Watch feeds and upkeep bound their own reads, and must not wait behind those of clients.
+    const bool is_from_client = run_.command.first().verb <= KvVersionedVerb::txn;
+    const uint64_t elapsed_ns = host()->loop()->now_ns() - started_ns_;
+    if (!is_from_client || !LongReadTurns::is_long(++fetch_count_, elapsed_ns)) {
       return continue_run();
     }
     host()->fetches()->long_reads()->wait(this);
@@ -124,6 +127,9 @@ void serve_keyspace_read(RouteHost* host, ShardReplica* replica, Operation* oper
   if (operation->kind == OperationKind::keyspace_read &&
       std::ranges::any_of(command.operations, scans)) {
     host->fetches()->expect(kExpectedPageBytes);
+  } else if (operation->kind == OperationKind::keyspace_read) {
+    operation->read_as<KeyspaceReadProgress>().is_get =
+        command.first().verb == KvVersionedVerb::range;
   }
   (new LiveKeyspaceRead(host, replica, operation, std::move(command), std::move(done)))->start();
 }
