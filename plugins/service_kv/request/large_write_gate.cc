@@ -47,7 +47,8 @@ bool LargeWriteGate::try_enter(Operation* operation, uint64_t now_ns) {
 
 LargeWriteGate::DeclaredWindow& LargeWriteGate::declared_window_of(const Operation& write) {
   const KvVersionedVerb verb = keyspace_command_head(write.payload.view()).verb;
-  const bool deletes = verb == KvVersionedVerb::erase || verb == kEraseStep;
+  const bool deletes =
+      verb == KvVersionedVerb::erase || verb == kEraseStep || verb == KvVersionedVerb::revoke;
   return deletes ? declared_deletions_ : declared_others_;
 }
 
