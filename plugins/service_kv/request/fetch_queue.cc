@@ -62,9 +62,9 @@ bool FetchQueue::may_evaluate(uint64_t bytes) {
 }
 
 FetchQueue::Lane& FetchQueue::lane_of(const Operation& operation) {
-  const bool is_get = operation.kind == OperationKind::get ||
-                      (operation.kind == OperationKind::keyspace_read &&
-                       operation.read_as<KeyspaceReadProgress>().is_get);
+  const bool is_get =
+      operation.kind == OperationKind::get || (operation.kind == OperationKind::keyspace_read &&
+                                               operation.read_as<KeyspaceReadProgress>().is_get);
   return lanes_.at(is_get ? 0 : 1);
 }
 

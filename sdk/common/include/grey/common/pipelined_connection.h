@@ -44,11 +44,11 @@ class PipelinedConnection : public ServerSession, private ByteBudget::Waiter, pr
 
  protected:
   struct Load {
-    size_t requests = 0;          // parsed, with a response still to be sent
-    uint64_t request_bytes = 0;   // of those requests and their responses
-    uint64_t buffered_bytes = 0;  // held for requests that are not complete
-    bool streaming = false;       // a response body is being produced
-    bool own_budget = false;      // unsent output is counted against another budget
+    size_t requests = 0;           // parsed, with a response still to be sent
+    uint64_t request_bytes = 0;    // of those requests and their responses
+    uint64_t buffered_bytes = 0;   // held for requests that are not complete
+    bool streaming = false;        // a response body is being produced
+    bool own_budget = false;       // unsent output is counted against another budget
     bool streamed_output = false;  // unsent output belongs to a streamed response
   };
 
