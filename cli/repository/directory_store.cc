@@ -29,9 +29,18 @@ void sync_directory(const fs::path& path) {
   if (::fsync(directory.get()) != 0 && errno != EINVAL) throw system_failure(action);
 }
 
-void make_directories(const fs::path& path) {
+// After an unmount, the path leads to another file system, where a backup would be lost.
+void require_descriptor(const fs::path& root) {
+  if (::access((root / kDescriptorName).c_str(), F_OK) == 0) return;
+  throw Failure(kFailed, "cannot " + action_on("write to", root) + ": it has no " +
+                             kDescriptorName + "; is it still mounted?");
+}
+
+// `repository` is never created, because it can be unmounted at any time. Empty: there is none yet.
+void make_directories(const fs::path& path, const fs::path& repository) {
+  if (path == repository) return require_descriptor(repository);
   if (::access(path.c_str(), F_OK) == 0) return;
-  if (path.has_relative_path()) make_directories(path.parent_path());
+  if (path.has_relative_path()) make_directories(path.parent_path(), repository);
   const std::string action = action_on("create", path);
   if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) throw system_failure(action);
   sync_directory(path.parent_path());
@@ -48,13 +57,6 @@ void write_synced(const fs::path& path, std::string_view bytes, const std::strin
   if (::fsync(file.get()) != 0) throw system_failure(action);
 }
 
-// After an unmount, the path leads to another file system, where a backup would be lost.
-void require_descriptor(const fs::path& root) {
-  if (::access((root / kDescriptorName).c_str(), F_OK) == 0) return;
-  throw Failure(kFailed, "cannot " + action_on("write to", root) + ": it has no " +
-                             kDescriptorName + "; is it still mounted?");
-}
-
 }  // namespace
 
 DirectoryStore::DirectoryStore(const std::string& path) : root_(fs::absolute(path)) {
@@ -65,11 +67,12 @@ void DirectoryStore::put(const std::string& name, std::string_view bytes) {
   const fs::path path = root_ / name;
   const fs::path partial = root_ / partial_name({now_ms(), random_id()});
   const std::string action = action_on("write", path);
-  if (name != kDescriptorName) require_descriptor(root_);
-  make_directories(partial.parent_path());
+  const fs::path repository = name == kDescriptorName ? fs::path() : root_;
+  if (!repository.empty()) require_descriptor(repository);
+  make_directories(partial.parent_path(), repository);
   try {
     write_synced(partial, bytes, action);
-    make_directories(path.parent_path());
+    make_directories(path.parent_path(), repository);
     if (::rename(partial.c_str(), path.c_str()) != 0) throw system_failure(action);
   } catch (const Failure&) {
     ::unlink(partial.c_str());
