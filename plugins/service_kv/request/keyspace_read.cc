@@ -58,9 +58,11 @@ class LiveKeyspaceRead final : private BatchRead, private LongReadTurns::Reader 
 
   void batch_fetched() override {
     // Watch feeds and upkeep bound their own reads, and must not wait behind those of clients.
-    const bool is_from_client = run_.command.first().verb <= KvVersionedVerb::txn;
+    const KvVersionedVerb verb = run_.command.first().verb;
+    const bool is_internal =
+        verb == kReadChanges || verb == kSkipUnchanged || verb == kListKeyspaces;
     const uint64_t elapsed_ns = host()->loop()->now_ns() - started_ns_;
-    if (!is_from_client || !LongReadTurns::is_long(++fetch_count_, elapsed_ns)) {
+    if (is_internal || !LongReadTurns::is_long(++fetch_count_, elapsed_ns)) {
       return continue_run();
     }
     host()->fetches()->long_reads()->wait(this);
@@ -97,6 +99,13 @@ OperationKind kind_of(const KeyspaceCommandHead& head) {
   return head.writes ? OperationKind::keyspace_write : OperationKind::keyspace_read;
 }
 
+bool is_keyspace_get(const Operation& operation) {
+  if (keyspace_command_head(operation.payload.view()).verb != KvVersionedVerb::range) return false;
+  KeyspaceCommand command;
+  return decode_keyspace_command(operation.payload.view(), &command) &&
+         command.first().end.size == 0;
+}
+
 bool is_keyspace_poll_due(RouteHost* host, ShardReplica* replica, Operation* operation) {
   auto& poll = operation->read_as<PollProgress>();
   const uint64_t now_ns = host->loop()->now_ns();
@@ -127,9 +136,6 @@ void serve_keyspace_read(RouteHost* host, ShardReplica* replica, Operation* oper
   if (operation->kind == OperationKind::keyspace_read &&
       std::ranges::any_of(command.operations, scans)) {
     host->fetches()->expect(kExpectedPageBytes);
-  } else if (operation->kind == OperationKind::keyspace_read) {
-    operation->read_as<KeyspaceReadProgress>().is_get =
-        command.first().verb == KvVersionedVerb::range;
   }
   (new LiveKeyspaceRead(host, replica, operation, std::move(command), std::move(done)))->start();
 }

@@ -12,6 +12,9 @@ namespace grey::kv {
 
 OperationKind kind_of(const KeyspaceCommandHead& head);
 
+// Whether a keyspace read asks for a single key.
+bool is_keyspace_get(const Operation& operation);
+
 // Whether the poll may have events, or has waited long enough.
 bool is_keyspace_poll_due(RouteHost* host, ShardReplica* replica, Operation* operation);
 

@@ -47,8 +47,10 @@ bool LargeWriteGate::try_enter(Operation* operation, uint64_t now_ns) {
 
 LargeWriteGate::DeclaredWindow& LargeWriteGate::declared_window_of(const Operation& write) {
   const KvVersionedVerb verb = keyspace_command_head(write.payload.view()).verb;
-  const bool deletes =
-      verb == KvVersionedVerb::erase || verb == kEraseStep || verb == KvVersionedVerb::revoke;
+  // The first attempt of a revocation is cheap, and may release a lock.
+  const bool revokes_much =
+      verb == KvVersionedVerb::revoke && declared_rewrite_bytes(write) >= kLargeRewriteBytes;
+  const bool deletes = verb == KvVersionedVerb::erase || verb == kEraseStep || revokes_much;
   return deletes ? declared_deletions_ : declared_others_;
 }
 

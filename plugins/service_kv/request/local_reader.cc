@@ -145,6 +145,9 @@ void LocalReader::read_later(Operation* operation) {
 }
 
 void LocalReader::wait_for_engine(Operation* operation) {
+  if (operation->kind == OperationKind::keyspace_read) {
+    operation->read_as<KeyspaceReadProgress>().is_get = is_keyspace_get(*operation);
+  }
   routing_->stopping() ? routing_->retry(operation) : host_->fetches()->wait(operation);
 }
 

@@ -137,11 +137,13 @@ class KeyspaceAttempts {
   }
 
  private:
-  // An attempt at a range or a lease's keys reads a whole page, however small its allowance is.
+  // An attempt at a range reads a whole page, however small its allowance is. A revocation scans
+  // as many keys as its allowance permits.
   bool needs_turn(uint64_t allowance_bytes) const {
     constexpr uint64_t kCheapAllowanceBytes = 1 << 20;
     if (allowance_bytes > kCheapAllowanceBytes) return true;
-    if (head_.verb == KvVersionedVerb::revoke) return true;
+    constexpr uint64_t kCheapRevocationBytes = 256 << 10;
+    if (head_.verb == KvVersionedVerb::revoke) return allowance_bytes > kCheapRevocationBytes;
     const auto is_range = [](const KvVersionedOperation& each) { return each.end.size != 0; };
     KeyspaceCommand command;
     return decode_keyspace_command(call_.command.view(), &command) &&
