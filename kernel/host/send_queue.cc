@@ -13,7 +13,8 @@ namespace {
 // Holds an answer or two, and is small enough for malloc to have one at hand without a search: with
 // 4 KiB that search, and the faults of fresh pages, took 8 % of a write's CPU.
 constexpr uint64_t kFirstChunkSize = 960;
-constexpr uint64_t kNextChunkSize = 32 * 1024;
+// Leaves room for the buffer's header in the allocator's size class of 32 KiB.
+constexpr uint64_t kNextChunkSize = 32 * 1024 - 64;
 constexpr uint32_t kMaxPartsPerSend = 128;
 
 }  // namespace
@@ -22,21 +23,30 @@ void SendQueue::append_copy(grey::ByteView bytes) {
   if (bytes.size == 0) return;
   if (bytes_ == 0 && bytes.size > kFirstChunkSize) segments_.clear();  // what is kept is too small
   bytes_ += bytes.size;
-  if (!segments_.empty() && segments_.back().growable) {
+  while (bytes.size != 0) {
+    if (!has_room()) add_chunk(bytes.size);
     Segment& last = segments_.back();
     const uint64_t step = std::min(bytes.size, last.buffer.size() - last.end);
     std::memcpy(last.buffer.mutable_data() + last.end, bytes.data, step);
     last.end += step;
     bytes.data += step;
     bytes.size -= step;
-    if (bytes.size == 0) return;
   }
-  const uint64_t chunk_size = segments_.empty() ? kFirstChunkSize : kNextChunkSize;
+}
+
+bool SendQueue::has_room() const {
+  if (segments_.empty()) return false;
+  const Segment& last = segments_.back();
+  return last.growable && last.end < last.buffer.size();
+}
+
+// A backlog consists of equal chunks. With blocks of many sizes, the backlogs of slow clients
+// would occupy far more memory than their bytes, which is what their budget counts.
+void SendQueue::add_chunk(uint64_t wanted_bytes) {
+  const uint64_t first_size = std::clamp(wanted_bytes, kFirstChunkSize, kNextChunkSize);
   Segment segment;
-  segment.buffer = grey::Buffer::allocate(std::max(chunk_size, bytes.size));
+  segment.buffer = grey::Buffer::allocate(segments_.empty() ? first_size : kNextChunkSize);
   segment.growable = true;
-  segment.end = bytes.size;
-  std::memcpy(segment.buffer.mutable_data(), bytes.data, bytes.size);
   segments_.push_back(std::move(segment));
 }
 

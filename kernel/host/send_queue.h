@@ -39,6 +39,9 @@ class SendQueue {
     bool growable = false;
   };
 
+  bool has_room() const;  // in the last segment
+  void add_chunk(uint64_t wanted_bytes);
+
   std::deque<Segment> segments_;
   uint64_t bytes_ = 0;
 };

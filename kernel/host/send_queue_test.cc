@@ -57,6 +57,25 @@ TEST_F(SendQueueTest, KeepsTheOrderOfCopiesAndBuffersThroughFullSockets) {
   EXPECT_TRUE(got + receive() == expected);
 }
 
+TEST_F(SendQueueTest, KeepsABacklogInEqualChunks) {
+  std::string expected;
+  for (const size_t size : {100'000, 40'000, 1, 300'000}) {
+    const std::string piece(size, static_cast<char>('a' + size % 26));
+    queue_.append_copy(grey::view_of(piece));
+    expected += piece;
+  }
+
+  iovec parts[32];
+  const uint32_t count = queue_.parts(parts, 32);
+  std::string queued;
+  for (uint32_t i = 0; i < count; ++i) {
+    EXPECT_LE(parts[i].iov_len, 32U << 10);
+    EXPECT_TRUE(i + 1 == count || parts[i].iov_len == parts[0].iov_len) << i;
+    queued.append(static_cast<const char*>(parts[i].iov_base), parts[i].iov_len);
+  }
+  EXPECT_TRUE(queued == expected);
+}
+
 TEST_F(SendQueueTest, KeepsABufferAliveUntilItIsSent) {
   auto buffer = grey::Buffer::copy_of("kept by the queue");
   queue_.append_buffer(buffer.ref());
