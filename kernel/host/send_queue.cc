@@ -43,9 +43,11 @@ bool SendQueue::has_room() const {
 // A backlog consists of equal chunks. With blocks of many sizes, the backlogs of slow clients
 // would occupy far more memory than their bytes, which is what their budget counts.
 void SendQueue::add_chunk(uint64_t wanted_bytes) {
+  // The head of a response between two buffers must not occupy a whole chunk.
+  const bool follows_chunk = !segments_.empty() && segments_.back().growable;
   const uint64_t first_size = std::clamp(wanted_bytes, kFirstChunkSize, kNextChunkSize);
   Segment segment;
-  segment.buffer = grey::Buffer::allocate(segments_.empty() ? first_size : kNextChunkSize);
+  segment.buffer = grey::Buffer::allocate(follows_chunk ? kNextChunkSize : first_size);
   segment.growable = true;
   segments_.push_back(std::move(segment));
 }

@@ -142,7 +142,7 @@ class GossipStreams::Connection final : public std::enable_shared_from_this<Conn
   // Nothing more of it counts. It ends with its time: who was cut off would dial again at once.
   void ignore() {
     ignoring_ = true;
-    arrived_ = {};
+    std::string().swap(arrived_);
     if (!dialled.empty()) end_later();
   }
   // Not inside a call of the stream's or the timer's, which end() releases.

@@ -14,6 +14,6 @@ grey_add_plugin(transport_tls ENTRY plugin.cc
 if(NOT GREY_BUILD_TESTS)
   return()
 endif()
-grey_add_test(transport_tls_test SOURCES tls_session_test.cc
-  LIBRARIES transport_tls_objects grey_credentials_testing)
+grey_add_test(transport_tls_test SOURCES secure_stream_test.cc tls_session_test.cc
+  LIBRARIES transport_tls_objects grey_credentials_testing grey::testkit)
 grey_check_plugin(transport_tls)

@@ -16,6 +16,7 @@ namespace {
 constexpr size_t kSealAtOnce = 64 << 10;   // of what is gathered
 constexpr size_t kNotGathered = 16 << 10;  // larger pieces are sealed where they are
 constexpr size_t kCopied = 32 << 10;       // up to here the stream below gathers, too
+constexpr size_t kCopiedIntoBacklog = 1 << 20;
 // A handshake's messages are some KiB; more is held back in the network.
 constexpr size_t kMaxAhead = 16 << 10;
 constexpr char kHungUp[] = "disconnected during the handshake";
@@ -167,7 +168,7 @@ void SecureStream::step_done() {
   stepping_ = false;
   if (state_ != State::shaking) return;  // given up meanwhile
   if (!step_out_.empty()) (void)raw_->write(view_of(step_out_));
-  step_out_ = {};
+  std::string().swap(step_out_);
   const bool has_more = !received_.empty();
   received_.insert(0, std::exchange(step_in_, {}));
   if (progress_ == TlsSession::Progress::failed) {
@@ -378,6 +379,11 @@ Status SecureStream::write(ByteView bytes) noexcept {
     blocked_ = raw_->write(bytes).code == StatusCode::busy || blocked_;
     return after_writing();
   }
+  if (bytes.size >= kNotGathered) {
+    seal_pending();
+    seal(bytes);
+    return after_writing();
+  }
   pending_.append(text_of(bytes));
   if (pending_.size() >= kSealAtOnce) {
     seal_pending();
@@ -389,13 +395,8 @@ Status SecureStream::write(ByteView bytes) noexcept {
 
 Status SecureStream::write_buffer(const BufferRef* buffer) noexcept {
   if (state_ != State::open) return ended();
-  if (session_ && buffer->size < kNotGathered) return write(view_of(*buffer));
-  if (session_) {
-    seal_pending();
-    seal(view_of(*buffer));
-  } else {
-    blocked_ = raw_->write_buffer(buffer).code == StatusCode::busy || blocked_;
-  }
+  if (session_) return write(view_of(*buffer));
+  blocked_ = raw_->write_buffer(buffer).code == StatusCode::busy || blocked_;
   return after_writing();
 }
 
@@ -421,7 +422,7 @@ void SecureStream::seal_pending() {
   if (pending_.empty()) return;
   seal(view_of(pending_));
   pending_.clear();
-  if (pending_.capacity() > kSealAtOnce) pending_ = {};
+  if (pending_.capacity() > kNotGathered) std::string().swap(pending_);
 }
 
 void SecureStream::seal(ByteView bytes) {
@@ -434,7 +435,9 @@ void SecureStream::seal(ByteView bytes) {
 
 void SecureStream::send(std::string bytes) {
   Status status = ok_status();
-  if (bytes.size() <= kCopied) {
+  // The stream below packs copies into equal chunks, so a backlog does not fragment the heap.
+  const bool joins_backlog = raw_->unsent_bytes() > kCopied && bytes.size() <= kCopiedIntoBacklog;
+  if (bytes.size() <= kCopied || joins_backlog) {
     status = raw_->write(view_of(bytes));
   } else {
     const Buffer buffer = StringOwner::wrap(std::move(bytes));

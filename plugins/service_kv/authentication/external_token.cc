@@ -9,7 +9,7 @@ ExternalToken::ExternalToken(TokenVerifier* verifier, SignInWait* wait, Presente
     : verifier_(verifier), wait_(wait), token_(std::move(token)) {
   Verdict initial{.message = "the token has not been verified yet; retry"};
   if (token_.text.size() > kMaxExternalTokenBytes) {
-    token_.text = std::string();
+    std::string().swap(token_.text);
     initial = {.outcome = AuthOutcome::rejected,
                .message = "the token is longer than 16 KiB",
                .recheck_ms = UINT64_MAX};

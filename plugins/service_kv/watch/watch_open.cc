@@ -157,7 +157,7 @@ void Watch::shard_opened(uint32_t shard, const AreaChoice& choice) {
   cursor_of(shard) = {shard, hub_->feed({shard, choice.area}), choice.position, current_at_ns,
                       current_at_ns != 0};
   if (--unfinished_ != 0) return;
-  since_ = std::string();
+  std::string().swap(since_);
   const bool lists = (flags_ & kKvWatchInitial) != 0;
   phase_ = lists ? Phase::listing : Phase::streaming;
   unfinished_ = static_cast<uint32_t>(cursors_.size());

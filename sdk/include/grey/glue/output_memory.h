@@ -1,7 +1,7 @@
 // Computes the memory that a stream's unsent output occupies.
 //
-// A stream frees a write only when its last byte has been sent. A client that stops reading just
-// before the end of a large response therefore holds far more than Stream::unsent_bytes().
+// A stream may free a write only when its last byte has been sent. A client that stops reading
+// just before the end of a large response then holds far more than Stream::unsent_bytes().
 #ifndef GREY_GLUE_OUTPUT_MEMORY_H_
 #define GREY_GLUE_OUTPUT_MEMORY_H_
 
