@@ -16,6 +16,8 @@ constexpr int64_t kAmpleMemoryBytes = 1 << 30;
 constexpr size_t kLargeBlockBytes = 1 << 20;
 constexpr size_t kHugePageBytes = 2 << 20;
 constexpr int kKeepPagesMs = 1000;
+constexpr uint64_t kScarceMemoryReleaseNs = 1'000'000'000;
+constexpr uint64_t kAmpleMemoryReleaseNs = 30'000'000'000;
 
 std::atomic<bool> purges_large_blocks{false};
 
@@ -45,22 +47,23 @@ void free_block(void* block) {
   mi_free(block);
 }
 
+void release_free_pages() {
+  mi_collect(true);
+}
+
 }  // namespace
 
 // Keeping freed pages saves the next large buffer its page faults. A node with little memory cannot
 // afford that, because a second of large values is 100 MiB.
-void configure_allocator(int64_t memory_bytes) {
+MemoryRelease configure_allocator(int64_t memory_bytes) {
   purges_large_blocks = memory_bytes < kAmpleMemoryBytes;
-  if (purges_large_blocks) return;
+  if (purges_large_blocks) return {release_free_pages, kScarceMemoryReleaseNs};
 #if MI_MALLOC_VERSION >= 212
   mi_option_set_default(mi_option_purge_delay, kKeepPagesMs);
 #elif MI_MALLOC_VERSION >= 200
   mi_option_set_default(mi_option_decommit_delay, kKeepPagesMs);
 #endif
-}
-
-void give_back_memory() {
-  mi_collect(true);
+  return {release_free_pages, kAmpleMemoryReleaseNs};
 }
 
 }  // namespace greyd
@@ -88,7 +91,8 @@ void operator delete[](void* block, size_t /*bytes*/) noexcept {
 
 #else
 
-void greyd::configure_allocator(int64_t /*memory_bytes*/) {}
-void greyd::give_back_memory() {}
+greyd::MemoryRelease greyd::configure_allocator(int64_t /*memory_bytes*/) {
+  return {};
+}
 
 #endif

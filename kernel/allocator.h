@@ -4,13 +4,12 @@
 
 #include <cstdint>
 
+#include "host/memory_release.h"
+
 namespace greyd {
 
 // `memory_bytes` is runtime.memory.
-void configure_allocator(int64_t memory_bytes);
-
-// Returns the free pages of the calling thread's heap.
-void give_back_memory();
+MemoryRelease configure_allocator(int64_t memory_bytes);
 
 }  // namespace greyd
 

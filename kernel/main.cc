@@ -181,9 +181,9 @@ int run_node(const Config& config, const Registry& registry, const Composition& 
   if (!identity) return fail(kExitData);
   KeyManager* const keys = encryption.keys();
   if (const KeyError problem = keys ? keys->load() : KeyError{}) return fail_for_key(problem);
-  configure_allocator(config.runtime.memory_bytes);
+  const MemoryRelease memory_release = configure_allocator(config.runtime.memory_bytes);
   return run_daemon({config, composition.plugins, version, log_sink, *data_dir, *identity,
-                     descriptors, check_plugins, give_back_memory, on_ready, config_file},
+                     descriptors, check_plugins, memory_release, on_ready, config_file},
                     keys, &provider_notices);
 }
 

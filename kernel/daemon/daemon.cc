@@ -49,7 +49,8 @@ Daemon::Daemon(const DaemonParts& parts)
       loops_(static_cast<uint32_t>(parts.config.runtime.loops), parts.config.runtime.io_uring),
       secrets_(config_values_, loops_.loop(0), &workers_),
       workers_({.threads = worker_threads(loops_.count()),
-                .queue_limit = worker_queue_limit(loops_.count())}),
+                .queue_limit = worker_queue_limit(loops_.count()),
+                .memory_release = parts.memory_release}),
       files_(parts.data_dir.path()),
       connections_(std::make_shared<ConnectionQuota>(parts.descriptors.clients, &log_)),
       net_(loops_, net_options()),
@@ -307,7 +308,8 @@ grey::Host* Daemon::make_host(const PluginFile& file, ConfigValues options) {
   const std::string name = file.descriptor.name;
   grey::Workers* workers =
       plugin_workers_.add(name, {.threads = worker_share(file.descriptor.kind, loops_.count()),
-                                 .queue_limit = worker_queue_limit(loops_.count())});
+                                 .queue_limit = worker_queue_limit(loops_.count()),
+                                 .memory_release = parts_.memory_release});
   plugin_meters_.push_back(std::make_unique<PluginMeter>(name, &metrics_, &log_, &notices_));
   hosts_.push_back(std::make_unique<PluginHost>(services_, name, std::move(options)));
   hosts_.back()->use_own(workers, plugin_meters_.back().get());

@@ -59,7 +59,7 @@ struct DaemonParts {
   NodeIdentity& identity;
   const DescriptorBudget& descriptors;
   bool check_plugins = false;  // see WatchdogSetup::logs_short_blocks
-  FreedMemory::GiveBack give_back_memory = nullptr;
+  MemoryRelease memory_release = {};
   std::function<void()> on_ready = nullptr;  // on loop 0, when the node first serves requests
   const ConfigFile* config_file = nullptr;   // null: the node has none
   grey::Object* keys = nullptr;              // see NodeServices
@@ -170,7 +170,7 @@ class Daemon {
   bool peers_stopped_ = false;
   grey::FunctionTask peers_timeout_{[this] { stop_plugins(); }};
   grey::Ref<grey::Timer> peers_timer_;
-  FreedMemory freed_memory_{&loops_, parts_.give_back_memory};
+  FreedMemory freed_memory_{&loops_, parts_.memory_release};
 };
 
 }  // namespace greyd

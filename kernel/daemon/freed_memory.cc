@@ -6,23 +6,21 @@
 namespace greyd {
 
 struct FreedMemory::OnLoop {
-  OnLoop(grey::Loop* of, GiveBack call, uint64_t every)
-      : loop(of), give_back(call), every_ns(every) {}
-  void wait() { timer->arm(loop->now_ns() + every_ns); }
+  OnLoop(grey::Loop* of, MemoryRelease how) : loop(of), memory(how) {}
+  void wait() { timer->arm(loop->now_ns() + memory.interval_ns); }
 
   grey::Loop* const loop;
-  const GiveBack give_back;
-  const uint64_t every_ns;
+  const MemoryRelease memory;
   grey::FunctionTask task{[this] {
-    give_back();
+    memory.release();
     wait();
   }};
   grey::Ref<grey::Timer> timer;
 };
 
-FreedMemory::FreedMemory(LoopGroup* loops, GiveBack give_back, uint64_t every_ns) {
-  for (uint32_t i = 0; give_back && i < loops->count(); ++i) {
-    on_loops_.push_back(std::make_unique<OnLoop>(loops->loop(i), give_back, every_ns));
+FreedMemory::FreedMemory(LoopGroup* loops, MemoryRelease release) {
+  for (uint32_t i = 0; release.release && i < loops->count(); ++i) {
+    on_loops_.push_back(std::make_unique<OnLoop>(loops->loop(i), release));
   }
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "host/loop_group.h"
+#include "host/memory_release.h"
 
 namespace greyd {
 
@@ -14,10 +15,7 @@ namespace greyd {
 // what a burst of large answers has taken would stay with a process that falls idle.
 class FreedMemory {
  public:
-  // For what the calling thread has freed. Null: the allocator needs no help.
-  using GiveBack = void (*)();
-
-  FreedMemory(LoopGroup* loops, GiveBack give_back, uint64_t every_ns = 30'000'000'000);
+  FreedMemory(LoopGroup* loops, MemoryRelease release);
   ~FreedMemory();  // after the loops have ended
   // While they run, once.
   void start();

@@ -1,13 +1,28 @@
 #include "host/worker_pool.h"
 
+#include <ctime>
 #include <utility>
 
 #include "grey/common/thread_priority.h"
 #include "host/running_task.h"
 #include "host/signal_stack.h"
+#include "host/system_clock.h"
 #include "host/thread_name.h"
 
 namespace greyd {
+namespace {
+
+// For sem_timedwait(). The release build's glibc has no wait on the monotonic clock.
+timespec wall_time_after(uint64_t delay_ns) {
+  constexpr uint64_t kSecondNs = 1'000'000'000;
+  timespec now{};
+  ::clock_gettime(CLOCK_REALTIME, &now);
+  const uint64_t sum_ns = static_cast<uint64_t>(now.tv_nsec) + delay_ns;
+  return {now.tv_sec + static_cast<time_t>(sum_ns / kSecondNs),
+          static_cast<int64_t>(sum_ns % kSecondNs)};
+}
+
+}  // namespace
 
 WorkerPool::WorkerPool(WorkerOptions options) : options_(std::move(options)) {
   ::sem_init(&wakeups_, 0, 0);
@@ -46,9 +61,20 @@ void WorkerPool::add_thread() {
   ++started_;
 }
 
-grey::Task* WorkerPool::take(size_t* next_queue) {
-  while (::sem_wait(&wakeups_) != 0) {  // a signal has interrupted it
+bool WorkerPool::wait(uint64_t deadline_ns) {
+  if (deadline_ns == 0) {
+    while (::sem_wait(&wakeups_) != 0) {  // a signal has interrupted it
+    }
+    return true;
   }
+  for (uint64_t now_ns = monotonic_now_ns(); now_ns < deadline_ns; now_ns = monotonic_now_ns()) {
+    const timespec until = wall_time_after(deadline_ns - now_ns);
+    if (::sem_timedwait(&wakeups_, &until) == 0) return true;
+  }
+  return false;
+}
+
+grey::Task* WorkerPool::take(size_t* next_queue) {
   while (queued_ != 0) {
     Queue& queue = queues_.of_key((*next_queue)++);
     if (!queue.has_tasks) continue;
@@ -68,8 +94,20 @@ void WorkerPool::work() {
   grey::lower_thread_priority();
   const SignalStack signal_stack;
   size_t next_queue = 0;
-  while (grey::Task* task = take(&next_queue)) {
+  const MemoryRelease& memory = options_.memory_release;
+  uint64_t release_at_ns = 0;
+  while (true) {
+    if (!wait(release_at_ns)) {
+      memory.release();
+      release_at_ns = 0;
+      continue;
+    }
+    grey::Task* task = take(&next_queue);
+    if (!task) return;
     run_task(task);
+    if (memory.release && release_at_ns == 0) {
+      release_at_ns = monotonic_now_ns() + memory.interval_ns;
+    }
     finished_.fetch_add(1, std::memory_order_relaxed);
     --unfinished_;
   }

@@ -16,6 +16,7 @@
 #include "grey/common/striped_mutex.h"
 #include "grey/loop.h"
 #include "host/borrowed.h"
+#include "host/memory_release.h"
 
 namespace greyd {
 
@@ -23,6 +24,8 @@ struct WorkerOptions {
   uint32_t threads = 4;
   size_t queue_limit = 1024;  // tasks that wait, those that run not counted
   std::string thread_name = "worker";
+  // At most once per interval in each thread, and only after that thread has run a task.
+  MemoryRelease memory_release = {};
 };
 
 // Threads are made when they are first needed. Destruction waits for every task that was accepted.
@@ -48,7 +51,9 @@ class WorkerPool final : public Borrowed<grey::Workers> {
   };
 
   void add_thread();
-  // Waits for a task. Null when the pool stops and none is left.
+  // Waits until a task is queued or the pool stops. False: `deadline_ns` came first; 0 is none.
+  bool wait(uint64_t deadline_ns);
+  // After wait(). Null when the pool stops and no task is left.
   grey::Task* take(size_t* next_queue);
   void work();
 

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <future>
@@ -27,6 +28,27 @@ TEST(WorkerPool, RunsBelowTheMainThreadsPriority) {
   ASSERT_TRUE(grey::submit(&pool, [&] { nice.set_value(::getpriority(PRIO_PROCESS, 0)); }));
   EXPECT_EQ(nice.get_future().get(), std::min(before + 7, 19));
   EXPECT_EQ(::getpriority(PRIO_PROCESS, 0), before);
+}
+
+TEST(WorkerPool, AWorkerReleasesItsMemoryOnceAfterATask) {
+  static std::atomic<int> releases;
+  static std::atomic<std::thread::id> releaser;
+  releases = 0;
+  const auto release = [] {
+    releaser = std::this_thread::get_id();
+    ++releases;
+  };
+  WorkerPool pool({.threads = 1, .memory_release = {release, 1'000'000}});
+
+  for (int round = 1; round <= 2; ++round) {
+    std::promise<std::thread::id> worker;
+    ASSERT_TRUE(grey::submit(&pool, [&] { worker.set_value(std::this_thread::get_id()); }));
+    const std::thread::id worker_id = worker.get_future().get();
+    for (int waits = 0; releases < round && waits < 10'000; ++waits) ::usleep(1000);
+    ::usleep(20'000);  // many intervals without a task
+    EXPECT_EQ(releases, round);
+    EXPECT_EQ(releaser.load(), worker_id);
+  }
 }
 
 TEST(WorkerPool, RefusesBeyondItsLimitAndRecovers) {
