@@ -43,14 +43,26 @@ class SnapshotCall final : public RpcCall {
     memory_.close();
   }
 
-  // The list of leases fixes the revision, so it has every lease that a key can have.
+  // A snapshot counts only once its client is known to have some permission. A cheap request shows
+  // that, because the lists of leases of a flood would delay the snapshots that are running.
   void start() {
     if (std::exchange(has_started_, true)) return;
-    // It counts only once its client is known to have some permission.
     if (endpoint().snapshots >= kMaxSnapshots) return finish(too_many_requests());
+    const KvVersionedOperation probe = operation_of(KvVersionedVerb::inspect_lease);
+    submit({&probe, 1}, KvConsistency::linearizable,
+           [this](const KvVersionedResponse& response) { probed(response); });
+  }
+
+  // The list of leases fixes the revision, so it has every lease that a key can have.
+  void probed(const KvVersionedResponse& response) {
+    if (response.code != KvCode::ok && response.code != static_cast<KvCode>(kKvNoLease)) {
+      return finish(status_of(response.code, response.message));
+    }
+    is_counted_ = true;
+    if (++endpoint().snapshots > kMaxSnapshots) return finish(too_many_requests());
     const KvVersionedOperation list = operation_of(KvVersionedVerb::list_leases);
     submit({&list, 1}, KvConsistency::linearizable,
-           [this](const KvVersionedResponse& response) { leases_listed(response); });
+           [this](const KvVersionedResponse& listed) { leases_listed(listed); });
   }
 
   void leases_listed(const KvVersionedResponse& response) {
@@ -61,8 +73,6 @@ class SnapshotCall final : public RpcCall {
                      "the leader of the keyspace's shard runs a release without snapshots; "
                      "upgrade all nodes"});
     }
-    is_counted_ = true;
-    if (++endpoint().snapshots > kMaxSnapshots) return finish(too_many_requests());
     memory_.open(setting().load->memory.get());
     if (!memory_.try_resize_first(SnapshotFile::memory_bytes(leases.size())))
       return finish(too_many_requests());

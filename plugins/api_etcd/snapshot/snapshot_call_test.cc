@@ -19,6 +19,8 @@ class SnapshotCallTest : public SessionFixture {
     service.status.bytes = keys * (1 + kValueBytes);
     Http2Call& call = grpc.call("Maintenance/Snapshot", "{}");
     settle();
+    service.respond(service.requests.size() - 1, static_cast<KvCode>(kKvNoLease));
+    settle();
     service.respond(service.requests.size() - 1);
     settle();
     return call;
@@ -96,6 +98,22 @@ TEST_F(SnapshotCallTest, FailsIfTheKeysExceedTheAnnouncedSize) {
   Http2Call& call = begin(1);
   respond_with_page(2, false);
   EXPECT_EQ(call.grpc_status, 13);
+}
+
+TEST_F(SnapshotCallTest, OnlyFourOfABurstListTheLeases) {
+  constexpr size_t kCalls = 10;
+  for (size_t i = 0; i < kCalls; ++i) grpc.call("Maintenance/Snapshot", "{}");
+  settle();
+  ASSERT_EQ(service.requests.size(), kCalls);
+
+  for (size_t i = 0; i < kCalls; ++i) {
+    EXPECT_EQ(service.requests.at(0).operations.at(0).verb, KvVersionedVerb::inspect_lease);
+    service.respond(0, static_cast<KvCode>(kKvNoLease));
+    settle();
+  }
+
+  ASSERT_EQ(service.requests.size(), 4U);
+  EXPECT_EQ(service.requests[0].operations.at(0).verb, KvVersionedVerb::list_leases);
 }
 
 TEST_F(SnapshotCallTest, AStalledClientLosesItsPlaceAmongTheFour) {
