@@ -27,6 +27,22 @@ std::vector<std::string> nodes_where(const ClusterCertificates& cluster, Conditi
   return nodes;
 }
 
+std::string step_without_rotation(const ClusterCertificates& cluster, uint64_t now_ms) {
+  const std::string start = "append the new CA certificate to ca_file on every node";
+  for (const auto& [sha256, authority] : cluster.authorities) {
+    if (needs_renewal(authority.expires_ms, now_ms)) {
+      return "replace the CA, which has less than 30 days left. First " + start;
+    }
+  }
+  const auto expiring = nodes_where(
+      cluster, [&](const NodeCertificate& node) { return needs_renewal(node.expires_ms, now_ms); });
+  if (!expiring.empty()) {
+    return "renew the certificates with less than 30 days left (greyctl certs renew) on " +
+           listed(expiring);
+  }
+  return "none. To rotate the CA, " + start;
+}
+
 }  // namespace
 
 ClusterCertificates certificates_of(const boost::json::value& members) {
@@ -59,14 +75,12 @@ std::string shown_authority(const ClusterCertificates& cluster, const std::strin
   return found->second.subject + " (" + sha256.substr(0, kEnough) + ")";
 }
 
-std::string next_step(const ClusterCertificates& cluster) {
+std::string next_step(const ClusterCertificates& cluster, uint64_t now_ms) {
   if (!cluster.silent.empty()) {
     return "change nothing yet: no certificate reported by " + listed(cluster.silent) +
            "; every node must be reachable and use TLS";
   }
-  if (cluster.authorities.size() < 2) {
-    return "none. To rotate the CA, append the new CA certificate to ca_file on every node";
-  }
+  if (cluster.authorities.size() < 2) return step_without_rotation(cluster, now_ms);
   const auto newest = std::max_element(cluster.authorities.begin(), cluster.authorities.end(),
                                        [](const auto& a, const auto& b) {
                                          return a.second.expires_ms < b.second.expires_ms;

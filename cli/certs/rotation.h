@@ -34,7 +34,7 @@ ClusterCertificates certificates_of(const boost::json::value& members);
 
 // A sentence. A new authority is first believed everywhere, then signs, and only then the old one
 // is forgotten.
-std::string next_step(const ClusterCertificates& cluster);
+std::string next_step(const ClusterCertificates& cluster, uint64_t now_ms);
 
 // "CN=Grey CA (3f21a9...)": names alone are often the same.
 std::string shown_authority(const ClusterCertificates& cluster, const std::string& sha256);

@@ -9,19 +9,21 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr char kOld[] = R"({"subject":"CN=Grey CA","expires_ms":1000,"sha256":"aaaaaaaaaa"})";
-constexpr char kNew[] = R"({"subject":"CN=Grey CA","expires_ms":2000,"sha256":"bbbbbbbbbb"})";
+// The nodes' certificates expire on day 50, and the old CA on day 100.
+constexpr char kOld[] = R"({"subject":"CN=Grey CA","expires_ms":8640000000,"sha256":"aaaaaaaaaa"})";
+constexpr char kNew[] = R"({"subject":"CN=Grey CA","expires_ms":9640000000,"sha256":"bbbbbbbbbb"})";
 
 std::string node(const std::string& id, const std::string& authority,
                  const std::string& authorities) {
   return R"({"id":")" + id + R"(","certificate":{"subject":"CN=)" + id +
-         R"(","expires_ms":5,"authority":")" + authority + R"(","authorities":[)" + authorities +
-         "]}}";
+         R"(","expires_ms":4320000000,"authority":")" + authority + R"(","authorities":[)" +
+         authorities + "]}}";
 }
 
-std::string step(const std::string& first, const std::string& second) {
+std::string step(const std::string& first, const std::string& second, uint64_t day = 0) {
   return next_step(
-      certificates_of(boost::json::parse(R"({"members":[)" + first + "," + second + "]}")));
+      certificates_of(boost::json::parse(R"({"members":[)" + first + "," + second + "]}")),
+      day * 86'400'000);
 }
 
 TEST(Rotation, LeadsFromOneAuthorityToAnother) {
@@ -35,6 +37,14 @@ TEST(Rotation, LeadsFromOneAuthorityToAnother) {
               HasSubstr("remove the other CAs from ca_file on n1, n2"));
   EXPECT_THAT(step(node("n1", next, kNew), node("n2", next, both)), HasSubstr("ca_file on n2"));
   EXPECT_THAT(step(node("n1", next, kNew), node("n2", next, kNew)), HasSubstr("none. To rotate"));
+}
+
+TEST(Rotation, AsksToRenewWhatExpiresSoon) {
+  const std::string first = node("n1", "aaaaaaaaaa", kOld);
+  const std::string second = node("n2", "aaaaaaaaaa", kOld);
+  EXPECT_THAT(step(first, second, 20), HasSubstr("none. To rotate"));
+  EXPECT_THAT(step(first, second, 21), HasSubstr("(greyctl certs renew) on n1, n2"));
+  EXPECT_THAT(step(first, second, 71), HasSubstr("replace the CA"));
 }
 
 TEST(Rotation, WaitsForANodeThatCannotBeSeen) {

@@ -7,10 +7,13 @@
 namespace greyctl {
 
 std::string state_of(const grey::credentials::CertificateInfo& info, uint64_t now_ms) {
-  constexpr uint64_t kSoonMs = 30 * kDayMs;
   if (info.expires_ms <= now_ms) return "expired";
   if (info.begins_ms > now_ms) return "not_yet_valid";
-  return info.expires_ms - now_ms < kSoonMs ? "expiring" : "valid";
+  return needs_renewal(info.expires_ms, now_ms) ? "expiring" : "valid";
+}
+
+bool needs_renewal(uint64_t expires_ms, uint64_t now_ms) {
+  return expires_ms < now_ms + 30 * kDayMs;
 }
 
 std::string listed(const std::vector<std::string>& names) {

@@ -46,7 +46,7 @@ int certs_status(Context& context) {
     if (has_files) report.add_node(*config);
     try {
       cluster = certificates_of(parse_document(context.api().get("/v1/cluster/members")));
-      step = next_step(cluster);
+      step = next_step(cluster, now_ms());
     } catch (const Failure& failure) {
       if (!has_files) throw;
       step = std::string("unknown; cannot query the cluster: ") + failure.what();
