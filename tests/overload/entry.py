@@ -51,6 +51,7 @@ class Entry:
     destroys: bool = False  # the datasets must be stored again afterwards
     error: str | None = None  # a pattern for the non-retryable error of a request that can never succeed
     tolerated: str | None = None  # a pattern for other non-retryable errors that it may get; they are not progress
+    never_completes: bool = False  # the requests are left unfinished, so a flood of them makes no progress
     then: Callable[[], Parts] | None = None  # Redis commands for another client, while these no longer read
     change: Callable[[Writer], object] | None = None  # what another client writes once these watch
     events: int = 0  # how often each connection must then receive EVENT_MARKER
@@ -139,6 +140,8 @@ SCRATCH = redis_dataset(_set_scratch)
 ESCAPED = redis_dataset(lambda: [command("SET", "escaped", _random_bytes(VALUE_BYTES, bytes(range(14, 32))))])
 # As many keys as KEYS returns.
 SMALL = redis_dataset(lambda: _set_all([small_key(number) for number in range(100_000)], 1000))
+# KEYS checks its limit between pages, so these are more than a page.
+SURPLUS = redis_dataset(lambda: _set_all([f"surplus/{number:05}" for number in range(20_000)], 1000))
 LONG = redis_dataset(lambda: _set_all([long_key(number) for number in range(1024)], 64))
 DATASETS = (LARGE, SCRATCH, ESCAPED, SMALL, LONG)
 

@@ -32,6 +32,7 @@ GREATER, NOT_EQUAL, VALUE = 1, 3, 3
 SMALL_LEASE, LONG_LEASE, REVOKED_LEASE, LOCK_LEASE = 1, 2, 3, 4
 
 TOO_LARGE = "^3 the request covers too many keys or bytes"
+RESULT_TOO_LARGE = "^3 the result is too large; read a smaller range"
 NO_LEASE = "^5 etcdserver: requested lease not found"
 WRITE = {"request_put": {"key": "written/0"}}
 
@@ -130,7 +131,7 @@ def put_entries() -> list[Entry]:
     def unfinished(form: str, size: int, streams: int) -> Entry:
         return Entry("KV/Put", form, Grpc("KV/Put", 0),
                      lambda _: [request_bytes("KV/Put", {"key": "written/0", "value": text(size)})[:-1]],
-                     depth=streams, linger_s=1)
+                     depth=streams, linger_s=1, never_completes=True)
 
     return [
         *both("KV/Put", "large values", large, 16, variants=8),
@@ -161,7 +162,7 @@ def range_entries(writer: Callable[[], Writer]) -> list[Entry]:
         read("unread streamed lists", prefix("large/"), 64, LARGE, read_delay_s=UNREAD_S),
         *both("KV/Range", "largest sorted response",
               lambda _: {**first("large/", READABLE_VALUES), "sort_order": DESCEND}, 8, needs=(LARGE,)),
-        read("too many sorted values", {**prefix("large/"), "sort_order": DESCEND}, 8, LARGE, error=TOO_LARGE),
+        read("too many sorted values", {**prefix("large/"), "sort_order": DESCEND}, 8, LARGE, error=RESULT_TOO_LARGE),
         read("page of large values", {**prefix("large/"), "limit": 10_000}, 8, LARGE),
         read("keys of large values", {**prefix("large/"), "keys_only": True}, PIPELINE, LARGE),
         read("sorted large values", {**first("large/", READABLE_VALUES), "sort_order": DESCEND,
@@ -201,7 +202,7 @@ def transaction_entries() -> list[Entry]:
               needs=(LARGE,), read_delay_s=UNREAD_S),
         txn("small keys and a put", write_and_read(first("small/", VISITED_KEYS - 10)), 64, SMALL),
         txn("too many large ranges", nested([{"request_range": prefix("large/")}] * MOST_OPERATIONS), 4, LARGE,
-            error=TOO_LARGE),
+            error=RESULT_TOO_LARGE),
         txn("most counts", nested(counts), 1, SMALL),
         *both("KV/Txn", "most puts", most_puts, 4),
         txn("ignore_value on large values", {"success": rewrites}, 4, LARGE),

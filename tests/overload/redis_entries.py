@@ -5,7 +5,7 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
-from entry import (DATASETS, FILL_BYTES, LARGE, LONG, PIPELINE, SCRATCH, SCRATCH_KEYS, SHARDS, SMALL,
+from entry import (DATASETS, FILL_BYTES, LARGE, LONG, PIPELINE, SCRATCH, SCRATCH_KEYS, SHARDS, SMALL, SURPLUS,
                    TXN_OPERATIONS, VALUE_BYTES, Entry, command, commands, large_key, long_key, rewrite_scratch,
                    scratch_key, small_key, text)
 from flood import REDIS, Parts
@@ -18,6 +18,7 @@ WORD_OVERHEAD = 64  # counts against limits.batch
 SLOW_PATTERN = "long*" + "a?" * 124 + "b*"  # almost matches at every position of a long key
 LARGE_RESPONSE = r"^ERR the response exceeds \d+ bytes"
 LARGE_READ = "^ERR the values that the command reads exceed limits.batch"
+VALUE_LEFT_OUT = "^UNCERTAIN transaction applied|^ERR value exceeds the transaction size limit"
 MANY_KEYS = "^ERR result exceeds 100000 keys"
 MUCH_WORK = "^ERR a script or transaction may copy or scan at most"
 SCRIPT_TIMEOUT = "^ERR the script exceeded its time limit"  # any script can get it on a busy machine
@@ -170,7 +171,7 @@ def database_entries() -> list[Entry]:
         redis("KEYS", "long keys", lambda _: ["long/0[0-4]*"], needs=(LONG,)),
         redis("KEYS", "too many long keys", lambda _: ["long/*"], needs=(LONG,), error=MANY_KEYS),
         redis("KEYS", "slow pattern", lambda _: [SLOW_PATTERN], needs=(LONG,)),
-        redis("KEYS", "too many keys", lambda _: ["*"], needs=(SMALL, SCRATCH), error=MANY_KEYS),
+        redis("KEYS", "too many keys", lambda _: ["*"], needs=(SMALL, SURPLUS), error=MANY_KEYS),
         redis("SCAN", "long keys", lambda _: [0, "MATCH", "long/*", "COUNT", 1_000_000], depth=16, needs=(LONG,)),
         redis("SCAN", "slow pattern", lambda _: [0, "MATCH", SLOW_PATTERN, "COUNT", 1_000_000],
               depth=4, needs=(LONG,)),
@@ -200,7 +201,7 @@ def transaction_entries() -> list[Entry]:
               needs=(LARGE,), error=LARGE_RESPONSE, tolerated=ABORTED),
         multi("EXEC", "large reads and a write",
               lambda _: [*(["GET", large_key(number % 16)] for number in range(32)), ["SET", "written/0", 1]],
-              needs=(LARGE,), error=f"{LARGE_RESPONSE}|^UNCERTAIN transaction applied", tolerated=ABORTED),
+              needs=(LARGE,), error=f"{LARGE_RESPONSE}|{VALUE_LEFT_OUT}", tolerated=ABORTED),
         series("WATCH", "long keys", watched),
         redis("WATCH", "large values", lambda _: [large_key(number) for number in range(512)], needs=(LARGE,)),
         series("UNWATCH", "long keys", lambda number: [*watched(number), ["UNWATCH"]]),

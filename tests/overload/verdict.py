@@ -51,7 +51,7 @@ def outcome_problems(entry: Entry, connections: int, outcomes: Outcomes) -> list
         problems.append(f"{outcomes.served} requests succeeded instead of failing with {entry.error!r}")
     elif entry.error and not expected:
         problems.append(f"no non-retryable error matches {entry.error!r}")
-    elif not entry.error and not outcomes.served:
+    elif not entry.error and not outcomes.served and not (entry.never_completes and connections > 1):
         problems.append("no watcher got all its events" if entry.events else "no request succeeded")
     if connections == 1 and (outcomes.unfinished or (CLOSED in outcomes.errors and not expected)):
         problems.append("the connection did not get all responses")

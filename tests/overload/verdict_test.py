@@ -29,6 +29,10 @@ def problems(connections, *errors, served=0, unfinished=0, **fields):
 
 
 class Verdicts(unittest.TestCase):
+    def test_only_a_flood_of_unfinished_requests_needs_no_success(self):
+        self.assertEqual(problems(200, BUSY, never_completes=True), [])
+        self.assertEqual(problems(1, BUSY, never_completes=True), NO_SUCCESS)
+
     def test_refusals_and_disconnects_need_a_success_beside_them(self):
         self.assertEqual(problems(200, BUSY, CLOSED, served=1, unfinished=9), [])
         self.assertEqual(problems(200, BUSY, CLOSED), NO_SUCCESS)
