@@ -4,8 +4,9 @@ import hashlib
 import json
 import os
 import subprocess
+from pathlib import Path
 
-from etcd_fixture import PATIENCE_S, EtcdTest, installed, main, wait_until
+from etcd_fixture import PATIENCE_S, EtcdCluster, EtcdTest, installed, main, wait_until
 from gateway import ALL_KEYS, prefix
 
 RESTORE = ("etcd", "keyspace", "restore", "default", "--input")
@@ -103,6 +104,25 @@ class FromGrey(SnapshotTest):
         (self.directory / "etcd.db").write_bytes(b"".join(each["blob"] for each in parts))
         self.cluster.greyctl(*RESTORE, "etcd.db")
         self.assertEqual((client.items(keys_only=True), len(client.values(key="key/29")["key/29"])), (before, 10**6))
+
+    def test_it_needs_no_write_quorum(self):
+        cluster = EtcdCluster(3, shards=1)
+        self.addCleanup(cluster.close)
+        cluster.replace["write_quorum: 2"] = "write_quorum: 3"
+        for node in cluster.nodes:
+            node.write_config()
+        self.directory = Path(cluster.directory)
+        client = cluster.serve().gateway()
+        client.put("a", "1")
+        first = cluster.nodes[0]
+        wait_until(lambda: first.document("/v1/cluster/replication")["shards"][0]["leader"] == first.id, PATIENCE_S,
+                   "the shard has its preferred leader")
+        client.put("b", "2")
+
+        cluster.nodes[2].kill()
+        self.save(client)
+
+        self.assertEqual(self.start_etcd_from_snapshot().values(), {"a": "1", "b": "2"})
 
     def test_it_needs_read_permission_for_the_whole_keyspace(self):
         client = self.start_cluster(1)

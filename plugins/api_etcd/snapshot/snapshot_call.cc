@@ -43,26 +43,28 @@ class SnapshotCall final : public RpcCall {
     memory_.close();
   }
 
-  // A snapshot counts only once its client is known to have some permission. A cheap request shows
-  // that, because the lists of leases of a flood would delay the snapshots that are running.
+  // A snapshot counts only once its client is known to read the whole keyspace. A cheap read of the
+  // lowest key shows that. The lists of leases of a flood would delay the running snapshots.
   void start() {
     if (std::exchange(has_started_, true)) return;
     if (endpoint().snapshots >= kMaxSnapshots) return finish(too_many_requests());
-    const KvVersionedOperation probe = operation_of(KvVersionedVerb::inspect_lease);
+    constexpr std::string_view kLowestKey{"\0", 1};
+    KvVersionedOperation probe = operation_of(KvVersionedVerb::range);
+    probe.key = view_of(kLowestKey);
+    probe.flags = kKvCountOnly;
     submit({&probe, 1}, KvConsistency::linearizable,
            [this](const KvVersionedResponse& response) { probed(response); });
   }
 
   // The list of leases fixes the revision, so it has every lease that a key can have.
   void probed(const KvVersionedResponse& response) {
-    if (response.code != KvCode::ok && response.code != static_cast<KvCode>(kKvNoLease)) {
-      return finish(status_of(response.code, response.message));
-    }
+    if (response.code != KvCode::ok) return finish(status_of(response.code, response.message));
     is_counted_ = true;
     if (++endpoint().snapshots > kMaxSnapshots) return finish(too_many_requests());
     const KvVersionedOperation list = operation_of(KvVersionedVerb::list_leases);
-    submit({&list, 1}, KvConsistency::linearizable,
-           [this](const KvVersionedResponse& listed) { leases_listed(listed); });
+    submit(
+        {&list, 1}, KvConsistency::linearizable,
+        [this](const KvVersionedResponse& listed) { leases_listed(listed); }, kKvContinuesRead);
   }
 
   void leases_listed(const KvVersionedResponse& response) {

@@ -19,7 +19,7 @@ class SnapshotCallTest : public SessionFixture {
     service.status.bytes = keys * (1 + kValueBytes);
     Http2Call& call = grpc.call("Maintenance/Snapshot", "{}");
     settle();
-    service.respond(service.requests.size() - 1, static_cast<KvCode>(kKvNoLease));
+    service.respond(service.requests.size() - 1);
     settle();
     service.respond(service.requests.size() - 1);
     settle();
@@ -107,8 +107,8 @@ TEST_F(SnapshotCallTest, OnlyFourOfABurstListTheLeases) {
   ASSERT_EQ(service.requests.size(), kCalls);
 
   for (size_t i = 0; i < kCalls; ++i) {
-    EXPECT_EQ(service.requests.at(0).operations.at(0).verb, KvVersionedVerb::inspect_lease);
-    service.respond(0, static_cast<KvCode>(kKvNoLease));
+    EXPECT_EQ(service.requests.at(0).operations.at(0).verb, KvVersionedVerb::range);
+    service.respond(0);
     settle();
   }
 
