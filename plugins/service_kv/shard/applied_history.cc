@@ -5,6 +5,7 @@
 #include "grey/glue/mark.h"
 #include "shard/command_type.h"
 #include "shard/revision.h"
+#include "shard/scratch.h"
 
 namespace grey::kv {
 namespace {
@@ -129,7 +130,7 @@ void AppliedHistory::store_change_set(const ChangeOrigin& origin) {
     trim(&area);
     has_grown = true;
   }
-  events_.events.clear();
+  clear_scratch(&events_.events);
   if (has_grown) trim_by_use();
 }
 

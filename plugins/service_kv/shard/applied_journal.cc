@@ -7,6 +7,7 @@
 #include "shard/command_type.h"
 #include "shard/journal_records.h"
 #include "shard/revision.h"
+#include "shard/scratch.h"
 
 namespace grey::kv {
 
@@ -108,7 +109,6 @@ void AppliedJournal::close_reader(const JournalId& reader) {
 void AppliedJournal::record_writes() {
   const size_t first = std::exchange(first_operation_, batch_->operations().size());
   if (table_.readers.empty()) return;
-  pieces_.clear();
   write_journal_pieces(revision_, batch_->operations().subspan(first), serves_split(),
                        [this](ByteView key, ByteView value, bool lasts) {
                          pieces_.push_back({WriteKind::put, 0, batch_->copy(key),
@@ -120,6 +120,7 @@ void AppliedJournal::record_writes() {
   }
   first_operation_ = batch_->operations().size();
   if (pieces_.empty()) return;
+  clear_scratch(&pieces_);
   table_.last_change = revision_;
   changed_ = true;
 }

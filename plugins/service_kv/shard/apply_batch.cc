@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "shard/machine_observer.h"
+#include "shard/scratch.h"
 
 namespace grey::kv {
 namespace {
@@ -78,10 +79,10 @@ ApplyBatch::ApplyBatch(EngineCalls* engine, BatchOwner* owner)
 void ApplyBatch::begin(uint64_t expected_bytes) {
   ++generation_;
   arena_.clear(expected_bytes);
-  ops_.clear();
-  overlay_.clear();
+  clear_scratch(&ops_);
+  clear_scratch(&overlay_);
   overlaid_ = 0;
-  wanted_.clear();
+  clear_scratch(&wanted_);
   wanted_page_.reset();
   fetched_page_.reset();
   large_heads_.clear();
@@ -92,7 +93,7 @@ void ApplyBatch::begin(uint64_t expected_bytes) {
 
 void ApplyBatch::end_entry() {
   neighbours_ = Neighbours::none;
-  fetched_.clear();
+  clear_scratch(&fetched_);
   fetched_bytes_ = 0;
 }
 
