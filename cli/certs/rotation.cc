@@ -27,6 +27,15 @@ std::vector<std::string> nodes_where(const ClusterCertificates& cluster, Conditi
   return nodes;
 }
 
+// Empty if no node's certificate needs renewal.
+std::string renewal_step(const ClusterCertificates& cluster, uint64_t now_ms) {
+  const auto expiring = nodes_where(
+      cluster, [&](const NodeCertificate& node) { return needs_renewal(node.expires_ms, now_ms); });
+  if (expiring.empty()) return "";
+  return "renew the certificates with less than 30 days left (greyctl certs renew) on " +
+         listed(expiring);
+}
+
 std::string step_without_rotation(const ClusterCertificates& cluster, uint64_t now_ms) {
   const std::string start = "append the new CA certificate to ca_file on every node";
   for (const auto& [sha256, authority] : cluster.authorities) {
@@ -34,13 +43,8 @@ std::string step_without_rotation(const ClusterCertificates& cluster, uint64_t n
       return "replace the CA, which has less than 30 days left. First " + start;
     }
   }
-  const auto expiring = nodes_where(
-      cluster, [&](const NodeCertificate& node) { return needs_renewal(node.expires_ms, now_ms); });
-  if (!expiring.empty()) {
-    return "renew the certificates with less than 30 days left (greyctl certs renew) on " +
-           listed(expiring);
-  }
-  return "none. To rotate the CA, " + start;
+  const std::string renewal = renewal_step(cluster, now_ms);
+  return renewal.empty() ? "none. To rotate the CA, " + start : renewal;
 }
 
 }  // namespace
@@ -98,6 +102,7 @@ std::string next_step(const ClusterCertificates& cluster, uint64_t now_ms) {
     return "every node trusts " + name +
            ". Once clients do too, install certificates signed by it on " + listed(old);
   }
+  if (std::string renewal = renewal_step(cluster, now_ms); !renewal.empty()) return renewal;
   const auto believing =
       nodes_where(cluster, [](const auto& node) { return node.believed.size() > 1; });
   return "all node certificates are signed by " + name +

@@ -45,6 +45,10 @@ TEST(Rotation, AsksToRenewWhatExpiresSoon) {
   EXPECT_THAT(step(first, second, 20), HasSubstr("none. To rotate"));
   EXPECT_THAT(step(first, second, 21), HasSubstr("(greyctl certs renew) on n1, n2"));
   EXPECT_THAT(step(first, second, 71), HasSubstr("replace the CA"));
+
+  const std::string both = std::string(kOld) + "," + kNew;
+  EXPECT_THAT(step(node("n1", "bbbbbbbbbb", both), node("n2", "bbbbbbbbbb", both), 21),
+              HasSubstr("(greyctl certs renew) on n1, n2"));
 }
 
 TEST(Rotation, WaitsForANodeThatCannotBeSeen) {
