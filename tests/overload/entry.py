@@ -143,7 +143,7 @@ SMALL = redis_dataset(lambda: _set_all([small_key(number) for number in range(10
 # KEYS checks its limit between pages, so these are more than a page.
 SURPLUS = redis_dataset(lambda: _set_all([f"surplus/{number:05}" for number in range(20_000)], 1000))
 LONG = redis_dataset(lambda: _set_all([long_key(number) for number in range(1024)], 64))
-DATASETS = (LARGE, SCRATCH, ESCAPED, SMALL, LONG)
+DATASETS = (LARGE, SCRATCH, ESCAPED, SMALL, SURPLUS, LONG)
 
 
 def rewrite_scratch() -> Parts:
