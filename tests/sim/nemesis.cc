@@ -126,6 +126,10 @@ void Nemesis::heal() {
     // What has rotted and was not read since is found now.
     if (rotten_.count(number) != 0) cluster_->kill(number);
     cluster_->start(number);
+    // A paused process suffers a power loss in a write only when it runs again.
+    if (node.process() && node.process()->doomed()) {
+      world.after(kSecondNs, nullptr, [this, number] { cluster_->start(number); });
+    }
   }
   watch();
   if (image_) {
