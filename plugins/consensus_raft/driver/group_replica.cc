@@ -413,10 +413,17 @@ void GroupReplica::log_compacted(LogIndex index) {
   core().compacted(index);
 }
 
-void GroupReplica::log_pinned() {
+void GroupReplica::log_pinned(LogIndex index) {
   const uint64_t durable = machine_->durable_index();
   if (stopping_ || release_log() || making_durable_) return;
   if (host_->now().monotonic_ns < durable_not_before_ns_) return;
+  // A flush frees the segment only once its entries are applied. Until then, a replica with a
+  // backlog would flush continuously, and the many small tables would stall its engine.
+  const LogIndex pinning = std::min(index, core_.commit_index());
+  if (core_.applied_index() < pinning) {
+    flush_when_applied_ = pinning;
+    return;
+  }
   // Only if that is what holds the log: otherwise it would let go of nothing.
   LogIndex reachable = std::min(core_.applied_index(), core_.log().stable());
   if (!transfers_hold_too_much()) reachable = std::min(reachable, log_needed_from());
@@ -447,6 +454,10 @@ void GroupReplica::applied_through(LogIndex index) {
                                  committed.index.value());
   }
   reads_.applied(index);
+  if (flush_when_applied_ && *flush_when_applied_ <= index) {
+    flush_when_applied_.reset();
+    log_pinned(index);
+  }
 }
 
 void GroupReplica::apply_failed(Status status) {

@@ -95,7 +95,7 @@ class GroupReplica final : public Implements<Group>,
   void log_persisted(uint64_t sequence) override;
   void log_failed(Status status) override;
   void log_compacted(LogIndex index) override;
-  void log_pinned() override;
+  void log_pinned(LogIndex index) override;
 
  protected:
   ~GroupReplica() override;
@@ -226,6 +226,7 @@ class GroupReplica final : public Implements<Group>,
   bool log_progress_ = true;
   bool engine_behind_ = false;  // what waits to be applied fills the lane's budget
   bool making_durable_ = false;
+  std::optional<LogIndex> flush_when_applied_;
   uint64_t durable_not_before_ns_ = 0;  // the last attempt has let go of nothing
   bool handed_over_ = false;            // by a transfer; the new leader is not known yet
   uint64_t yield_not_before_ns_ = 0;

@@ -25,9 +25,9 @@ class LaneClient {
   virtual LogIndex replay_after() { return LogIndex(UINT64_MAX); }
   // Lets go of the entries up to `index`, at most compactable(), and returns what stands there.
   virtual SnapshotMeta compact(LogIndex index) = 0;
-  // Entries pin a segment only because the engine could lose their effects: make them durable and
-  // call Lane::reclaim() later.
-  virtual void make_durable() = 0;
+  // The entries up to `index` pin a segment, because the engine could lose their effects. Make them
+  // durable, and call Lane::reclaim() later.
+  virtual void make_durable(LogIndex index) = 0;
 
  protected:
   ~LaneClient() = default;

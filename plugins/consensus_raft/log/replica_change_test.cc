@@ -17,7 +17,7 @@ struct Client final : public LaneClient {
   void log_failed(Status) override {}
   LogIndex compactable() override { return LogIndex(0); }
   SnapshotMeta compact(LogIndex) override { return {}; }
-  void make_durable() override {}
+  void make_durable(LogIndex /*index*/) override {}
 };
 
 GroupState state_of(uint64_t replica) {

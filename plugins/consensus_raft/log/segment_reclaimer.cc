@@ -112,7 +112,7 @@ void SegmentReclaimer::carry_quiet(uint64_t kept, const std::vector<LaneGroup*>&
     }
     if (after > group->state.boundary.position.index) {
       if (group->client->compactable() < after) {
-        group->client->make_durable();
+        group->client->make_durable(after);
         continue;
       }
       move_boundary(group, after);
@@ -150,7 +150,7 @@ bool SegmentReclaimer::compact_oldest(uint64_t kept) {
       moves.emplace_back(group.get(), target);
       continue;
     }
-    if (group->client) group->client->make_durable();
+    if (group->client) group->client->make_durable(target);
     pins.push_back(group.get());
   }
   if (!pins.empty()) {

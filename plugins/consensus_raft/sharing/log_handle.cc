@@ -188,8 +188,8 @@ SnapshotMeta LogHandle::compact(LogIndex index) {
   return boundary;
 }
 
-void LogHandle::make_durable() {
-  notify([](LogUser* user) { user->log_pinned(); });
+void LogHandle::make_durable(LogIndex index) {
+  notify([index](LogUser* user) { user->log_pinned(index); });
 }
 
 }  // namespace grey::raft

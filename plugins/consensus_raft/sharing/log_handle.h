@@ -17,8 +17,9 @@ class LogUser {
   virtual void log_failed(Status status) = 0;
   // The entries up to `index`, which the replica had released, are gone.
   virtual void log_compacted(LogIndex index) = 0;
-  // The group pins a segment. The replica should release more, after an engine flush if necessary.
-  virtual void log_pinned() = 0;
+  // The entries up to `index` pin a segment. The replica should release them, after an engine flush
+  // if necessary.
+  virtual void log_pinned(LogIndex index) = 0;
 
  protected:
   ~LogUser() = default;
@@ -97,7 +98,7 @@ class LogHandle final : private LaneClient {
   LogIndex replicated() override { return in_lane_.release.needs.replicated; }
   LogIndex replay_after() override { return in_lane_.release.needs.replay_after; }
   SnapshotMeta compact(LogIndex index) override;
-  void make_durable() override;
+  void make_durable(LogIndex index) override;
 
   LanePort* const port_;
   const uint32_t number_;

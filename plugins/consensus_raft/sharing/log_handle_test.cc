@@ -11,7 +11,7 @@ struct RecordingUser final : LogUser {
   void log_persisted(uint64_t sequence) override { persisted = sequence; }
   void log_failed(Status /*status*/) override { has_failed = true; }
   void log_compacted(LogIndex index) override { compacted = index; }
-  void log_pinned() override { is_pinned = true; }
+  void log_pinned(LogIndex /*index*/) override { is_pinned = true; }
 
   uint64_t persisted = 0;
   LogIndex compacted;

@@ -39,7 +39,7 @@ struct Client final : public LaneClient {
     compacted.position = {Term(1), index};
     return compacted;
   }
-  void make_durable() override { ++asked_durable; }
+  void make_durable(LogIndex /*index*/) override { ++asked_durable; }
 };
 
 class LaneTest : public ::testing::Test {
