@@ -43,8 +43,8 @@ class SnapshotCall final : public RpcCall {
     memory_.close();
   }
 
-  // A snapshot counts only once its client is known to read the whole keyspace. A cheap read of the
-  // lowest key shows that. The lists of leases of a flood would delay the running snapshots.
+  // A snapshot counts only once its client has read the lowest key, which ordinary prefix grants do
+  // not cover. The lists of leases of a flood would delay the running snapshots.
   void start() {
     if (std::exchange(has_started_, true)) return;
     if (endpoint().snapshots >= kMaxSnapshots) return finish(too_many_requests());

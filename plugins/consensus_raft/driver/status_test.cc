@@ -156,7 +156,6 @@ TEST_F(StatusTest, AReplicaWhoseEngineWasEmptiedIsNotReadUntilItHasWhatItHad) {
   EXPECT_EQ(nodes_[leader_of(1)]->status(1).installed, 1u);
 }
 
-// Asked again and again in one moment it would keep the loop for itself.
 TEST_F(StatusTest, AReplicaWithABacklogFlushesOnceThatFreesASegment) {
   for (auto& [number, state] : states_) state.engines[1].keep_all = false;
   start_all();
@@ -176,6 +175,7 @@ TEST_F(StatusTest, AReplicaWithABacklogFlushesOnceThatFreesASegment) {
   EXPECT_GT(nodes_[follower]->status(1).first_index, 100U);
 }
 
+// Asked again and again in one moment it would keep the loop for itself.
 TEST_F(StatusTest, AnEngineThatMakesNothingDurableIsAskedNowAndThen) {
   for (const bool fails : {false, true}) {
     for (auto& [number, state] : states_) {
