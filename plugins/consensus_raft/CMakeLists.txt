@@ -19,7 +19,7 @@ grey_add_plugin(consensus_raft
     driver/group_snapshots.cc driver/group_status.cc driver/lane_liveness.cc driver/log_drops.cc driver/log_face.cc
     driver/loop_driver.cc driver/membership_change.cc driver/replica_rebuild.cc driver/recovery_face.cc
     driver/overfill_guard.cc driver/raft_consensus.cc driver/read_queue.cc driver/replay_position.cc
-    driver/restoration.cc driver/snapshot_limits.cc
+    driver/log_flusher.cc driver/restoration.cc driver/snapshot_limits.cc
     driver/snapshot_receiver.cc driver/snapshot_sender.cc driver/space_watch.cc driver/wire.cc
     driver/slow_disk_detector.cc driver/slow_disk_watch.cc log/lane_file_check.cc
     sharing/log_handle.cc sharing/loop_logs.cc sharing/loop_map.cc
@@ -41,7 +41,7 @@ if(GREY_BUILD_TESTS)
     LIBRARIES consensus_raft_testing LABELS unit quick)
   grey_add_test(consensus_raft_driver_test
     SOURCES driver/applier_test.cc driver/disk_faults_test.cc driver/driver_test.cc
-            driver/hand_over_test.cc driver/install_test.cc driver/lane_liveness_test.cc
+            driver/hand_over_test.cc driver/install_test.cc driver/log_flusher_test.cc driver/lane_liveness_test.cc
             driver/lease_test.cc driver/membership_test.cc driver/peer_process_test.cc
             driver/quiesce_test.cc driver/restoration_test.cc driver/restored_copy_test.cc
             driver/lost_engine_test.cc driver/snapshot_limits_test.cc driver/snapshot_bounds_test.cc driver/snapshot_test.cc driver/catch_up_test.cc

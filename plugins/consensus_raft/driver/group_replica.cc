@@ -12,7 +12,6 @@ namespace {
 constexpr uint64_t kGoneStepNs = 30'000'000;
 constexpr uint64_t kGoneJitterNs = 10'000'000;
 constexpr uint64_t kEntryOverhead = 48;  // what an entry takes in the log besides its payload
-constexpr uint64_t kDurableAgainNs = 5'000'000'000;
 
 RaftOptions core_options(GroupHost* host, const GroupOptions& options) {
   const DriverOptions& driver = host->options();
@@ -335,6 +334,7 @@ void GroupReplica::on_time() {
   if (stopping_ || host_->now().monotonic_ns < next_deadline_ns()) return;
   core();
   reads_.expire(host_->now().monotonic_ns);
+  flusher_.on_time();
   for (const auto& sender : std::vector(senders_)) sender->on_time();
 }
 
@@ -345,7 +345,8 @@ uint64_t GroupReplica::next_deadline_ns() const {
   uint64_t deadline = core_.next_deadline_ns();
   const uint64_t grid = host_->options().timer_grid_ns();
   if (leads() && deadline != UINT64_MAX) deadline = (deadline + grid - 1) / grid * grid;
-  deadline = std::min({deadline, reads_.next_deadline_ns(), applier_->next_deadline_ns()});
+  deadline = std::min({deadline, reads_.next_deadline_ns(), applier_->next_deadline_ns(),
+                       flusher_.next_deadline_ns()});
   if (core_.leader() == kNobody) deadline = std::min(deadline, elections_.next_deadline_ns());
   for (const auto& sender : senders_) deadline = std::min(deadline, sender->next_deadline_ns());
   if (receiver_) deadline = std::min(deadline, receiver_->next_deadline_ns());
@@ -400,10 +401,13 @@ void GroupReplica::log_failed(Status status) {
   fail("the log cannot be written", status);
 }
 
+LogIndex GroupReplica::releasable_once_durable() const {
+  const LogIndex index = std::min(core_.applied_index(), core_.log().stable());
+  return transfers_hold_too_much() ? index : std::min(index, log_needed_from());
+}
+
 bool GroupReplica::release_log() {
-  LogIndex index = std::min(LogIndex(machine_->durable_index()), core_.applied_index());
-  index = std::min(index, core_.log().stable());
-  if (!transfers_hold_too_much()) index = std::min(index, log_needed_from());
+  const LogIndex index = std::min(LogIndex(machine_->durable_index()), releasable_once_durable());
   return log_->release({index, replicated(), replay_.replay_after()}, core_.log(),
                        core_.configurations());
 }
@@ -414,35 +418,7 @@ void GroupReplica::log_compacted(LogIndex index) {
 }
 
 void GroupReplica::log_pinned(LogIndex index) {
-  const uint64_t durable = machine_->durable_index();
-  if (stopping_ || release_log() || making_durable_) return;
-  if (host_->now().monotonic_ns < durable_not_before_ns_) return;
-  // A flush frees the segment only once its entries are applied. Until then, a replica with a
-  // backlog would flush continuously, and the many small tables would stall its engine.
-  const LogIndex pinning = std::min(index, core_.commit_index());
-  if (core_.applied_index() < pinning) {
-    flush_when_applied_ = pinning;
-    return;
-  }
-  // Only if that is what holds the log: otherwise it would let go of nothing.
-  LogIndex reachable = std::min(core_.applied_index(), core_.log().stable());
-  if (!transfers_hold_too_much()) reachable = std::min(reachable, log_needed_from());
-  if (durable >= reachable.value()) return;
-  making_durable_ = true;
-  machine_->make_durable(completion([keep = Ref<GroupReplica>::share(this),
-                                     durable](Status status) {
-    keep->making_durable_ = false;
-    if (keep->stopping_) return keep->host_->wake(keep.get());
-    if (status.ok() && keep->machine_->durable_index() > durable) {
-      keep->release_log();
-      return;
-    }
-    // The disk is full, or the engine keeps nothing. The log asks again as it grows.
-    keep->durable_not_before_ns_ = keep->host_->now().monotonic_ns + kDurableAgainNs;
-    if (status.ok()) return;
-    log_line(keep->host_->host(), LogLevel::warning, keep->group_name(),
-             ": cannot flush the storage engine before log compaction: ", describe(status));
-  }));
+  if (!stopping_) flusher_.request(index);
 }
 
 // --- ApplyTarget
@@ -454,10 +430,6 @@ void GroupReplica::applied_through(LogIndex index) {
                                  committed.index.value());
   }
   reads_.applied(index);
-  if (flush_when_applied_ && *flush_when_applied_ <= index) {
-    flush_when_applied_.reset();
-    log_pinned(index);
-  }
 }
 
 void GroupReplica::apply_failed(Status status) {

@@ -12,6 +12,7 @@
 #include "driver/election_policy.h"
 #include "driver/group_host.h"
 #include "driver/log_face.h"
+#include "driver/log_flusher.h"
 #include "driver/membership_change.h"
 #include "driver/overfill_guard.h"
 #include "driver/read_queue.h"
@@ -103,6 +104,7 @@ class GroupReplica final : public Implements<Group>,
  private:
   friend class ReplicaRebuild;
   friend class LogFace;
+  friend class LogFlusher;
   friend class OverfillGuard;
   friend class RecoveryFace;
 
@@ -120,6 +122,7 @@ class GroupReplica final : public Implements<Group>,
   Status room_for(uint64_t bytes, AppendFor purpose) const;
   bool has_room_for(const Message& message) const;
   void watch_engine();
+  LogIndex releasable_once_durable() const;
   bool release_log();
   void carry_out();
   void send_messages();
@@ -204,6 +207,7 @@ class GroupReplica final : public Implements<Group>,
   ReplicaHomes homes_;
   MembershipChange change_;
   LogFace log_face_{this};
+  LogFlusher flusher_{this};
   RecoveryFace recovery_{this};
   ReplicaRebuild rebuild_{this};
   OverfillGuard overfill_{this};
@@ -224,10 +228,7 @@ class GroupReplica final : public Implements<Group>,
   bool install_keeps_log_ = false;  // the snapshot being committed replaces only the state
   bool ticked_ = false;
   bool log_progress_ = true;
-  bool engine_behind_ = false;  // what waits to be applied fills the lane's budget
-  bool making_durable_ = false;
-  std::optional<LogIndex> flush_when_applied_;
-  uint64_t durable_not_before_ns_ = 0;  // the last attempt has let go of nothing
+  bool engine_behind_ = false;          // what waits to be applied fills the lane's budget
   bool handed_over_ = false;            // by a transfer; the new leader is not known yet
   uint64_t yield_not_before_ns_ = 0;
   uint32_t write_quorum_ = 0;

@@ -247,8 +247,8 @@ void GroupReplica::continue_stop() {
   }
   reads_.cancel_all(make_status(StatusCode::cancelled, "the replica has stopped"));
   std::erase_if(senders_, [](const auto& sender) { return !sender->busy(); });
-  const bool busy = !applier_->idle() || log_reads_ != 0 || making_durable_ || !senders_.empty() ||
-                    (receiver_ && receiver_->busy());
+  const bool busy = !applier_->idle() || log_reads_ != 0 || flusher_.is_flushing() ||
+                    !senders_.empty() || (receiver_ && receiver_->busy());
   if (busy || !stop_done_) return;
   Completion* done = std::exchange(stop_done_, nullptr);
   host_->closed(this);

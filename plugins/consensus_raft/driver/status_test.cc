@@ -156,25 +156,6 @@ TEST_F(StatusTest, AReplicaWhoseEngineWasEmptiedIsNotReadUntilItHasWhatItHad) {
   EXPECT_EQ(nodes_[leader_of(1)]->status(1).installed, 1u);
 }
 
-TEST_F(StatusTest, AReplicaWithABacklogFlushesOnceThatFreesASegment) {
-  for (auto& [number, state] : states_) state.engines[1].keep_all = false;
-  start_all();
-  put_many(2);
-  world_.run_for(kSecond);
-  const uint32_t follower = leader_of(1) == 1 ? 2 : 1;
-  TestMachine& machine = *nodes_[follower]->machines[1];
-  const uint32_t before = machine.flushes;
-
-  machine.hold = true;
-  put_many(300);  // more than twice the log's budget
-  world_.run_for(kSecond);
-  EXPECT_EQ(machine.flushes, before);
-
-  machine.let_go();
-  world_.run_for(10 * kSecond);
-  EXPECT_GT(nodes_[follower]->status(1).first_index, 100U);
-}
-
 // Asked again and again in one moment it would keep the loop for itself.
 TEST_F(StatusTest, AnEngineThatMakesNothingDurableIsAskedNowAndThen) {
   for (const bool fails : {false, true}) {
