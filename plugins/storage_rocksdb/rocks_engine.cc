@@ -448,7 +448,7 @@ Status RocksEngine::switch_generation(uint32_t partition, ImportRecord record) {
   }
   // The switch has happened, which `busy` would deny, and whatever else is told fails the replica.
   // So the flush is tried even if the room that there was before the switch is gone.
-  const Status flushed = flush_now();
+  const Status flushed = flush_now(flushes_begun());
   const uint64_t gone = old.position.generation;
   if (flushed.ok()) give_back(data_prefix(partition, gone), data_prefix(partition, gone + 1));
   quarantine_.forget(generation_range(partition, gone));

@@ -90,7 +90,10 @@ class RocksEngine {
   // Reads that block, which may wait. False if it does not hold a value: then repeat the get.
   bool resume_get(const SuspendedGet& get, BlockSearch* search, ValueSink* sink);
   // `no_space` without trying where the disk has no room for it; writes go on then.
-  Status flush();
+  Status flush() { return flush_since(flushes_begun()); }
+  // Flushes what was written when flushes_begun() returned `begun`, unless a later flush has.
+  Status flush_since(uint64_t begun);
+  uint64_t flushes_begun() const { return flushes_begun_; }
   Status drop(uint32_t partition);
   uint64_t durable_index(uint32_t partition);
   void statistics(StorageStatistics* out);
@@ -168,7 +171,7 @@ class RocksEngine {
   Status write_now(const WriteBatch& batch, bool may_wait);
   void set_flag(uint32_t partition, bool PartitionEntry::*flag, bool value);
   void set_position(uint32_t partition, const Position& position);
-  Status flush_now();
+  Status flush_now(uint64_t begun_before);
   bool has_room_to_flush() const { return has_room_beside_flush(0); }
   bool has_room_beside_flush(uint64_t bytes, uint64_t soon = 0) const;
   uint64_t trash_bytes() const;

@@ -8,17 +8,16 @@
 
 namespace grey::rocks {
 
-Status RocksEngine::flush() {
+Status RocksEngine::flush_since(uint64_t begun) {
   if (!has_room_to_flush()) {
     return make_status(StatusCode::no_space, "not enough disk space for a flush");
   }
-  return flush_now();
+  return flush_now(begun);
 }
 
 // Each flush seals a memtable, however small, and RocksDB stops all writes while write_buffers of
 // them are waiting. Flushes therefore take turns, and the callers that waited share the next one.
-Status RocksEngine::flush_now() {
-  const uint64_t begun_before = flushes_begun_;
+Status RocksEngine::flush_now(uint64_t begun_before) {
   const std::lock_guard turn(flush_mutex_);
   if (last_successful_flush_ > begun_before) return ok_status();
   const uint64_t number = ++flushes_begun_;

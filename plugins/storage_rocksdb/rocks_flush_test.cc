@@ -52,5 +52,26 @@ TEST(RocksFlush, SimultaneousFlushesAreDurableAndDoNotStallWrites) {
   EXPECT_EQ(listener->stalls, 0);
 }
 
+TEST(RocksFlush, AQueuedRequestIsServedByAFlushThatBeganAfterIt) {
+  FakeHost host;
+  rocks::RocksEngine engine;
+  ErrorText error = empty_error_text();
+  const std::string path = host.fake_files().folder() + "/db";
+  ASSERT_TRUE(engine.open(path, rocks::make_options(host.config()), &error).ok()) << error.text;
+  PartitionState state = {};
+  ASSERT_TRUE(engine.open_partition(1, &state).ok());
+  const WriteOp op = {WriteKind::put, 0, view_of("key"), view_of("value")};
+  ASSERT_TRUE(engine.write({sizeof(WriteBatch), 1, 1, 1, &op, 1, 0}, true).ok());
+  const uint64_t queued = engine.flushes_begun();
+  ASSERT_TRUE(engine.flush().ok());
+  ASSERT_TRUE(engine.write({sizeof(WriteBatch), 1, 2, 1, &op, 1, 0}, true).ok());
+
+  ASSERT_TRUE(engine.flush_since(queued).ok());
+  EXPECT_EQ(engine.durable_index(1), 1U);
+  ASSERT_TRUE(engine.flush().ok());
+  EXPECT_EQ(engine.durable_index(1), 2U);
+  engine.close();
+}
+
 }  // namespace
 }  // namespace grey::testkit

@@ -146,7 +146,10 @@ Status RocksStorage::Face::begin_import(uint32_t partition, uint64_t applied_ind
 }
 
 void RocksStorage::Face::submit_flush(Loop* loop, Completion* done) noexcept {
-  run_on_worker(host_->workers(), loop, done, [engine = engine_] { return engine->flush(); });
+  // Requests that wait for a worker share a flush too.
+  run_on_worker(host_->workers(), loop, done, [engine = engine_, begun = engine_->flushes_begun()] {
+    return engine->flush_since(begun);
+  });
 }
 
 uint64_t RocksStorage::Face::durable_index(uint32_t partition) noexcept {
