@@ -41,6 +41,11 @@ struct Settings {
   std::string version = kEtcdVersion;
 };
 
+// The unary calls that are open on one event loop.
+struct alignas(64) OpenCalls {
+  uint64_t count = 0;
+};
+
 // Any loop.
 class Endpoint {
  public:
@@ -80,6 +85,7 @@ class Endpoint {
   // By loop, and common to all endpoints. Each is used only on its loop.
   std::vector<SharedEvents*> shared_events;
   std::vector<std::shared_ptr<ListAdmission>> lists;
+  std::vector<std::shared_ptr<OpenCalls>> open_calls;
   std::atomic<uint32_t> snapshots{0};  // that are being sent
   std::atomic<uint64_t> refused_lists{0};
 

@@ -14,7 +14,8 @@ Client::Client(Endpoint* served, Stream* stream, Ref<MemoryAccount> memory,
     : endpoint(served),
       stream_(Ref<Stream>::share(stream)),
       load_(std::make_shared<ClientLoad>()),
-      wake_(std::move(wake)) {
+      wake_(std::move(wake)),
+      loop_calls_(served->open_calls[stream->loop()->index()]) {
   load_->memory = std::move(memory);
 }
 
@@ -55,6 +56,24 @@ uint64_t Client::write_window() const {
   const uint64_t window =
       memory()->may_keep(kSmallWindowBytes) != 0 ? kSmallWindowBytes : kSmallestWindowBytes;
   return window - std::min(window, stream_->unsent_bytes());
+}
+
+void Client::add_call() {
+  call_bytes += kCallStateBytes;
+  ++loop_calls_->count;
+}
+
+void Client::remove_call() {
+  call_bytes -= kCallStateBytes;
+  --loop_calls_->count;
+}
+
+// The budget lets small holders exceed its limit, so that large responses cannot block them. A
+// flood of calls would use all of that margin.
+bool Client::has_too_many_calls() const {
+  constexpr uint64_t kFewCalls = 16;
+  return call_bytes > kFewCalls * kCallStateBytes &&
+         loop_calls_->count * kCallStateBytes > memory()->limit_bytes() / 2;
 }
 
 void Client::report_load() const {

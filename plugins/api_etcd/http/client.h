@@ -15,6 +15,8 @@ namespace grey::etcd {
 // A client is slow if it takes less than this in each of so many seconds.
 inline constexpr uint64_t kSlowClientBytes = 250'000;
 inline constexpr uint32_t kSlowChecks = 2;
+// The state of a call in this plugin and in nghttp2.
+inline constexpr uint64_t kCallStateBytes = 2560;
 
 // On the connection's loop.
 class Client {
@@ -62,6 +64,12 @@ class Client {
   // Of those: what has left the socket's queue.
   uint64_t sent_bytes() const { return written_bytes_ - stream_->unsent_bytes(); }
 
+  // Each call counts from its first header until it ends, or turns out to be long-lived.
+  void add_call();
+  void remove_call();
+  // Whether it has several calls, and those of the whole loop take half of the memory budget.
+  bool has_too_many_calls() const;
+
   // Tells the account what the connection holds.
   void report_load() const;
 
@@ -76,6 +84,7 @@ class Client {
   const Ref<Stream> stream_;
   const std::shared_ptr<ClientLoad> load_;
   const std::function<void()> wake_;
+  const std::shared_ptr<OpenCalls> loop_calls_;
   std::string token_;
   Caller caller_;  // for token_
   uint32_t input_holds_ = 0;

@@ -15,8 +15,6 @@ constexpr size_t kFrameHeaderBytes = 5;  // a flag for compression, and the leng
 constexpr uint64_t kDefaultCallTimeoutNs = 7'000'000'000;
 constexpr uint64_t kMaxCallTimeoutNs = 30'000'000'000;
 
-// The state of a call in this plugin and in nghttp2.
-constexpr uint64_t kCallStateBytes = 2560;
 constexpr uint64_t kUnreportedCallBytes = 16 * kCallStateBytes;
 // A JSON text takes up to so many times its size, with its conversion and the request's copies.
 constexpr uint64_t kJsonExpansion = 12;
@@ -46,13 +44,16 @@ void set_frame_length(uint64_t length, std::string* frame) {
 
 }  // namespace
 
-Exchange::Exchange(Client* client, Responder* responder)
-    : client_(client), responder_(responder), charged_to_(&client->call_bytes) {
-  *charged_to_ += kCallStateBytes;
+Exchange::Exchange(Client* client, Responder* responder) : client_(client), responder_(responder) {
+  client_->add_call();
 }
 
 Exchange::~Exchange() {
-  *charged_to_ -= kCallStateBytes;
+  if (is_retained_) {
+    client_->stream_bytes -= kCallStateBytes;
+  } else {
+    client_->remove_call();
+  }
   if (call_) call_->close();
   release_input();
   drop_unconverted();
@@ -103,8 +104,9 @@ bool Exchange::admit() {
   if (client_->call_bytes > kUnreportedCallBytes) client_->report_load();
   if (!is_long_lived()) return memory->may_buffer() != 0;
   if (memory->may_retain(client_->stream_bytes + kCallStateBytes) == 0) return false;
-  *std::exchange(charged_to_, &client_->stream_bytes) -= kCallStateBytes;
-  *charged_to_ += kCallStateBytes;
+  client_->remove_call();
+  client_->stream_bytes += kCallStateBytes;
+  is_retained_ = true;
   client_->report_load();
   return true;
 }

@@ -96,10 +96,10 @@ class Exchange final : private RpcChannel {
 
   Client* const client_;
   Responder* const responder_;
-  uint64_t* charged_to_;  // the client's total that includes this call's state
   const Method* method_ = nullptr;
   std::shared_ptr<RpcCall> call_;
   CallMeter meter_;
+  bool is_retained_ = false;  // its state is charged as that of a long-lived call
   bool is_grpc_ = false;
   bool is_gzip_ = false;
   bool has_begun_ = false;

@@ -346,7 +346,8 @@ bool Http2::accepts_stream() const {
   const Client& client = *shared_.client;
   if (refuses_streams_ || (notice_end_ns_ && !client.endpoint->service->is_serving(client.loop())))
     return false;
-  return streams_.size() <= kStreamsWithoutMemory || client.memory()->may_buffer() != 0;
+  if (streams_.size() <= kStreamsWithoutMemory) return true;
+  return client.memory()->may_buffer() != 0 && !client.has_too_many_calls();
 }
 
 void Http2::frame_received(const nghttp2_frame& frame) {

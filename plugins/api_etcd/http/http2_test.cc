@@ -278,6 +278,24 @@ TEST_F(Http2Test, IdleStreamsAreChargedAndRefusedAtTheLimit) {
   EXPECT_EQ(outcome(grpc.call("KV/Range", kKeyA)), "0 ");
 }
 
+TEST_F(Http2Test, AFloodOfCallsIsRefusedAtHalfOfTheBudget) {
+  const auto refused_of = [this](int count) {
+    auto& client = connect<Http2Client>();
+    for (int i = 0; i < count; ++i) client.open("KV/Put");
+    settle();
+    return std::ranges::count(client.calls, NGHTTP2_REFUSED_STREAM, &Http2Call::reset_code);
+  };
+  auto& first = connect<Http2Client>();
+  for (int i = 0; i < 20; ++i) first.open("KV/Put");
+  for (int connection = 1; connection < 81; ++connection) ASSERT_EQ(refused_of(20), 0);
+  EXPECT_EQ(refused_of(20), 2);  // 4 MiB hold 1,638 calls
+
+  EXPECT_EQ(outcome(grpc.call("KV/Range", kKeyA)), "0 ");
+  for (Http2Call& call : first.calls) call.reset();
+  settle();
+  EXPECT_EQ(refused_of(20), 0);
+}
+
 TEST_F(Http2Test, ARefusedRequestFreesItsInput) {
   const std::string part(500'000, ' ');
   Http2Call& call = grpc.open("/v3/kv/put").send_bytes(part);
