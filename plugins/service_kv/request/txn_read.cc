@@ -1,6 +1,7 @@
 #include "request/txn_read.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "grey/glue/mark.h"
@@ -53,27 +54,31 @@ class FirstRead final : private BatchRead {
       return end(make_status(StatusCode::cancelled));
     }
     UserKeys user_keys(batch(), &machine->clock(), &machine->txns(), &machine->changes());
-    const Status status = evaluation_.read(&user_keys);
-    if (status.code != StatusCode::would_block) return end(status.ok() ? reply(machine) : status);
-    fetch(status);
+    const Status status = evaluation_->read(&user_keys);
+    if (status.code == StatusCode::would_block) return fetch(status);
+    const Status outcome = status.ok() ? reply(machine) : status;
+    // Only the reply is charged, and many reads can end before the first one is destroyed.
+    evaluation_.reset();
+    batch()->end_entry();
+    end(outcome);
   }
 
  private:
   Status reply(KvMachine* machine) {
     TxnReply reply{met_lock_ ? TxnState::read : TxnState::read_atomically,
-                   evaluation_.compares_hold(), false, position_, evaluation_.soonest_expiry()};
+                   evaluation_->compares_hold(), false, position_, evaluation_->soonest_expiry()};
     if (any_changed(machine, keys_, position_)) reply.state = TxnState::changed;
-    if (evaluation_.needs_erase_tracking()) reply.state = TxnState::untracked;
+    if (evaluation_->needs_erase_tracking()) reply.state = TxnState::untracked;
     const bool usable = reply.state != TxnState::changed && reply.state != TxnState::untracked;
     // The values of a branch that is not taken have used the allowance too.
     const uint64_t wanted_bytes = wanted_bytes_of(request_, [this](ByteView key) {
-      const uint64_t bytes = evaluation_.value_size(key);
+      const uint64_t bytes = evaluation_->value_size(key);
       host()->large_values()->record(text_of(key), {bytes, position_}, host()->loop()->now_ns());
       return bytes;
     });
     for (const Branch branch : {Branch::then, Branch::otherwise}) {
       if (!usable || (branch == Branch::then && !reply.holds)) continue;
-      reply.outcomes.at(index_of(branch)) = evaluation_.run(branch, 0, machine->clock()).outcomes;
+      reply.outcomes.at(index_of(branch)) = evaluation_->run(branch, 0, machine->clock()).outcomes;
     }
     const bool only_measures = operation()->allowance_bytes == 0;
     if ((usable || only_measures) && wanted_bytes > operation()->allowance_bytes) {
@@ -81,7 +86,7 @@ class FirstRead final : private BatchRead {
     } else {
       operation()->value = encode_txn_reply(reply);
     }
-    host()->fetches()->spend(evaluation_.stored_bytes() + operation()->value.size() +
+    host()->fetches()->spend(evaluation_->stored_bytes() + operation()->value.size() +
                              keys_.size() * kLookupCostBytes);
     return ok_status();
   }
@@ -91,8 +96,9 @@ class FirstRead final : private BatchRead {
   const TxnReadRequest request_;
   const uint64_t position_;
   const std::vector<KeyClaim> keys_ = claims_of(request_.program);
-  TxnEvaluation evaluation_{
-      &request_.program, std::min<uint64_t>(request_.result_bytes, operation()->allowance_bytes)};
+  std::optional<TxnEvaluation> evaluation_{
+      std::in_place, &request_.program,
+      std::min<uint64_t>(request_.result_bytes, operation()->allowance_bytes)};
   bool met_lock_ = false;
 };
 

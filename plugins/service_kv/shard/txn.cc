@@ -204,6 +204,13 @@ Status decode_txn(ByteView bytes, Txn* out) {
   return make_status(StatusCode::corruption, "malformed transaction");
 }
 
+size_t encoded_size(const std::vector<TxnOutcome>& outcomes) {
+  constexpr size_t kFixedBytes = sizeof(uint8_t) + 2 * sizeof(uint64_t) + sizeof(uint32_t);
+  size_t bytes = sizeof(uint32_t);
+  for (const TxnOutcome& outcome : outcomes) bytes += kFixedBytes + outcome.value.size;
+  return bytes;
+}
+
 void write_outcomes(const std::vector<TxnOutcome>& outcomes, VectorWriter* writer) {
   writer->number(static_cast<uint32_t>(outcomes.size()));
   for (const TxnOutcome& outcome : outcomes) {
@@ -230,7 +237,7 @@ std::vector<TxnOutcome> read_outcomes(WireReader* reader) {
 
 Buffer encode_txn_result(const TxnResult& result) {
   std::vector<uint8_t> bytes;
-  bytes.reserve(kUsualEncodedBytes);
+  bytes.reserve(2 * sizeof(uint8_t) + encoded_size(result.outcomes));
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(result.succeeded ? 1 : 2));
   writer.number(uint8_t{0});  // repeated

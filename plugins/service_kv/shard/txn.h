@@ -95,6 +95,8 @@ struct TxnOutcome {
   ShardTime expires = 0;  // from which `ttl_ms` is computed; not encoded
 };
 
+// What write_outcomes() writes. A vector that grew instead would hold large values three times.
+size_t encoded_size(const std::vector<TxnOutcome>& outcomes);
 void write_outcomes(const std::vector<TxnOutcome>& outcomes, VectorWriter* writer);
 // Spoils the reader if they are malformed. Values borrow from its bytes.
 std::vector<TxnOutcome> read_outcomes(WireReader* reader);

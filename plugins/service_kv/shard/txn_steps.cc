@@ -189,8 +189,10 @@ Buffer stamped_resolve(const Buffer& command, ShardTime stamp) {
 }
 
 Buffer encode_txn_reply(const TxnReply& reply) {
+  size_t size = 3 * sizeof(uint8_t) + 2 * sizeof(uint64_t);
+  for (const auto& outcomes : reply.outcomes) size += encoded_size(outcomes);
   std::vector<uint8_t> bytes;
-  bytes.reserve(kUsualEncodedBytes);
+  bytes.reserve(size);
   WireWriter writer(&bytes);
   writer.number(static_cast<uint8_t>(reply.state));
   writer.number(static_cast<uint8_t>(reply.holds));

@@ -30,6 +30,15 @@ struct TxnTest : StateMachineTest {
   std::vector<Buffer> kept;  // what results point into
 };
 
+TEST(TxnOutcomes, TheirEncodedSizeIsExact) {
+  const std::vector<TxnOutcome> outcomes = {{KvCode::ok, 7, view_of("value"), 9},
+                                            {KvCode::not_found}};
+  std::vector<uint8_t> bytes;
+  VectorWriter writer(&bytes);
+  write_outcomes(outcomes, &writer);
+  EXPECT_EQ(encoded_size(outcomes), bytes.size());
+}
+
 TEST_F(TxnTest, ComparesChooseTheBranchAndAllOfItIsDone) {
   run({{}, {put("a", "1"), put("b", "2")}, {}});
   const Txn swap{{{CompareKind::revision_is, 1, view_of("a")},
