@@ -41,7 +41,7 @@ struct Settings {
   std::string version = kEtcdVersion;
 };
 
-// The unary calls that are open on one event loop.
+// The calls that are open on one event loop, except long-lived ones.
 struct alignas(64) OpenCalls {
   uint64_t count = 0;
 };

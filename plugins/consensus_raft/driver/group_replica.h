@@ -228,8 +228,8 @@ class GroupReplica final : public Implements<Group>,
   bool install_keeps_log_ = false;  // the snapshot being committed replaces only the state
   bool ticked_ = false;
   bool log_progress_ = true;
-  bool engine_behind_ = false;          // what waits to be applied fills the lane's budget
-  bool handed_over_ = false;            // by a transfer; the new leader is not known yet
+  bool engine_behind_ = false;  // what waits to be applied fills the lane's budget
+  bool handed_over_ = false;    // by a transfer; the new leader is not known yet
   uint64_t yield_not_before_ns_ = 0;
   uint32_t write_quorum_ = 0;
   bool had_room_ = false;  // as the core was told
