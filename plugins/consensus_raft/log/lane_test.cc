@@ -358,6 +358,21 @@ TEST_F(LaneTest, EntryLargerThanASegmentGetsOneOfItsOwn) {
   EXPECT_EQ(lane_->find(1)->restored->log.entry(LogIndex(2)).payload.size(), 3u << 20);
 }
 
+TEST_F(LaneTest, ABatchThatGrowsWhileItWaitsForALargerSegmentIsWritten) {
+  constexpr uint64_t kMicrosecond = 1000;
+  open();
+  Client client;
+  LaneGroup* group = add(1, &client);
+  write(group, &client, entries(1, 1, 1));
+  settle();
+  const uint64_t before = client.persisted;
+  for (uint64_t index = 2; index < 100 && client.persisted == before; ++index) {
+    lane_->append(group, entries(1, index, 1, 100 << 10));
+    world_.run_for(10 * kMicrosecond);  // half as long as a job on a worker
+  }
+  EXPECT_GT(client.persisted, before);
+}
+
 TEST_F(LaneTest, ReadsEntriesBackFromDisk) {
   open();
   Client client, other;

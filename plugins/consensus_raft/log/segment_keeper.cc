@@ -15,6 +15,7 @@ constexpr uint64_t kSizeUnit = 64 << 10;
 // A new file leaves so much of the disk: to the engine, without whose flushes no segment can go,
 // and to what is small.
 constexpr uint64_t kLeftFree = 8 << 20;
+constexpr uint64_t kHeadroomShare = 4;  // headroom may take a quarter of the free space
 
 constexpr uint64_t round_up(uint64_t size) {
   return (size + kSizeUnit - 1) / kSizeUnit * kSizeUnit;
@@ -30,6 +31,13 @@ struct SegmentKeeper::Job {
   SegmentInfo next;
   uint64_t min_size = 0;   // of the next segment
   uint64_t new_bytes = 0;  // that its file does not have yet
+  uint64_t headroom = 0;   // wanted beyond next.size, if the disk has plenty of space
+
+  void add_headroom(uint64_t free_bytes) {
+    if (new_bytes + headroom > free_bytes / kHeadroomShare) return;
+    next.size = manifest.segments.back().size += headroom;
+    new_bytes += headroom;
+  }
 
   // What there is of the file will do when it cannot grow. False when that is too little.
   bool take_as_it_is() {
@@ -256,6 +264,8 @@ void SegmentKeeper::start_job() {
   if (wanted_size_ != 0) {
     if (next_) GREY_MARK("segments: the next one is too small for what waits");
     if (next_) {  // too small for what waits
+      // The batch grows while it waits. It would outgrow one exact fit after another.
+      if (next_->info.size > segment_size_) job->headroom = round_up(wanted_size_);
       free_.push_back(next_->info);
       next_.reset();
     }
@@ -292,6 +302,7 @@ void SegmentKeeper::carry_out(Job* job) {
     // Asked first, so that a disk that is nearly full is not filled to the brim by each attempt.
     uint64_t free = 0;
     job->status = files->free_bytes(&free);
+    if (job->status.ok()) job->add_headroom(free);
     if (job->status.ok() && job->new_bytes != 0 && job->new_bytes + kLeftFree > free &&
         !job->take_as_it_is()) {
       job->status = make_status(StatusCode::no_space, "cannot allocate a log segment", ENOSPC);
