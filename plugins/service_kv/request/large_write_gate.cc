@@ -12,6 +12,9 @@ constexpr uint64_t kLargeWriteBytes = 1 << 20;
 constexpr uint64_t kLargeRewriteBytes = 64 << 10;
 constexpr uint64_t kRewritesIdleNs = 10'000'000'000;
 constexpr uint32_t kMaxDeclaredWrites = 512;
+// A linearizable read waits for all the entries in flight.
+constexpr uint64_t kSlowDeletionNs = 500'000'000;
+constexpr uint64_t kMinSlowDeletions = 4;
 
 // A write that replaces values with ones of the same size has paid for that with its payload.
 uint64_t declared_rewrite_bytes(const Operation& write) {
@@ -62,8 +65,35 @@ bool LargeWriteGate::try_enter_declared(Operation* operation, uint64_t now_ns) {
   const bool may_enter = bytes < kLargeRewriteBytes
                              ? engine_admits(operation->payload.size(), now_ns)
                              : !has_waiting_large_ && acquire(*operation, bytes, now_ns);
-  if (may_enter) ++declared.in_flight;
-  return may_enter;
+  if (!may_enter) return false;
+  ++declared.in_flight;
+  if (&declared == &declared_deletions_ && !declared.timed) {
+    declared.timed = operation;
+    declared.timed_since_ns = now_ns;
+  }
+  return true;
+}
+
+void LargeWriteGate::resolved_declared(const Operation& operation, uint64_t now_ns) {
+  const uint64_t bytes = declared_rewrite_bytes(operation);
+  if (bytes >= kLargeRewriteBytes) budget_->release(bytes);
+  DeclaredWindow& declared = declared_window_of(operation);
+  if (declared.timed == &operation) {
+    declared.timed = nullptr;
+    const uint64_t took_ns = now_ns - declared.timed_since_ns;
+    declared.is_slow = took_ns > kSlowDeletionNs;
+    if (declared.is_slow) {
+      declared.size = static_cast<uint32_t>(
+          std::max(declared.size * kSlowDeletionNs / took_ns, kMinSlowDeletions));
+    }
+  }
+  if (operation.code == kOverAllowance && operation.wanted_allowance >= kLargeWriteBytes) {
+    declared.size = std::max(declared.size / 2, std::min(declared.size, kMinDeclaredWrites));
+  } else if (!declared.is_slow &&
+             (declared.size < 2 * declared.in_flight || declared.has_waiting)) {
+    declared.size = std::min(declared.size + 1, kMaxDeclaredWrites);
+  }
+  --declared.in_flight;
 }
 
 bool LargeWriteGate::acquire(const Operation& operation, uint64_t rewritten_bytes,
@@ -106,18 +136,7 @@ void LargeWriteGate::measure(const Operation& operation) {
 }
 
 void LargeWriteGate::resolved(const Operation& operation, uint64_t now_ns) {
-  if (operation.kind == OperationKind::keyspace_write) {
-    const uint64_t bytes = declared_rewrite_bytes(operation);
-    if (bytes >= kLargeRewriteBytes) budget_->release(bytes);
-    DeclaredWindow& declared = declared_window_of(operation);
-    if (operation.code == kOverAllowance && operation.wanted_allowance >= kLargeWriteBytes) {
-      declared.size = std::max(declared.size / 2, kMinDeclaredWrites);
-    } else if (declared.size < 2 * declared.in_flight || declared.has_waiting) {
-      declared.size = std::min(declared.size + 1, kMaxDeclaredWrites);
-    }
-    --declared.in_flight;
-    return;
-  }
+  if (operation.kind == OperationKind::keyspace_write) return resolved_declared(operation, now_ns);
   const RewriteSize* size = operation.write().rewrite.get();
   if (!size) return;
   if (size->bytes >= kLargeRewriteBytes) budget_->release(size->bytes);

@@ -10,7 +10,8 @@
 // A write to a versioned keyspace is not measured, but declares an allowance that the replicas
 // enforce. Finding out that it is too small also costs a read, so these writes have a window
 // too. It doubles with each round, and is halved by each that meets large values. Deletions have
-// one of their own, because even the first attempt at a range reads a page.
+// one of their own, because even the first attempt at a range reads a page. Their cost
+// is not known, so that window also shrinks while they are slow to be applied.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 
@@ -62,10 +63,14 @@ class LargeWriteGate {
     uint32_t size = kMinDeclaredWrites;
     uint32_t in_flight = 0;
     bool has_waiting = false;
+    const Operation* timed = nullptr;  // one write of each round
+    uint64_t timed_since_ns = 0;
+    bool is_slow = false;  // the last timed write was
   };
 
   DeclaredWindow& declared_window_of(const Operation& write);
   bool try_enter_declared(Operation* operation, uint64_t now_ns);
+  void resolved_declared(const Operation& operation, uint64_t now_ns);
   // `rewritten_bytes` beside the payload. False also makes later large rewrites wait.
   bool acquire(const Operation& operation, uint64_t rewritten_bytes, uint64_t now_ns);
   bool engine_admits(uint64_t bytes, uint64_t now_ns);

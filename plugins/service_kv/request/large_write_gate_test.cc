@@ -195,6 +195,21 @@ TEST_F(LargeWriteGateTest, TheWindowOfKeyspaceWritesGrowsUntilOneMeetsLargeValue
   EXPECT_EQ(served_probes, 0U);
 }
 
+TEST_F(LargeWriteGateTest, TheWindowOfDeletionsShrinksWhileTheyAreSlow) {
+  const auto round = [&](uint64_t took_ms) {
+    std::vector<Operation*> waiting(600);
+    std::ranges::generate(waiting, [&] { return keyspace_write(kFirstAllowanceBytes); });
+    const std::vector<Operation*> entered = enter(&gate, waiting);
+    now_ns += took_ms * 1'000'000;
+    for (Operation* operation : entered) gate.resolved(*operation, now_ns);
+    return entered.size();
+  };
+  for (const size_t window : {16, 32, 64}) EXPECT_EQ(round(100), window);
+  EXPECT_EQ(round(2000), 128U);
+  EXPECT_EQ(round(8000), 32U);
+  for (const size_t window : {4, 8, 16}) EXPECT_EQ(round(100), window);
+}
+
 TEST_F(LargeWriteGateTest, LargeAllowancesShareTheBudgetAndSmallOnesPassThem) {
   Operation* first = keyspace_write(kWholeAllowance);
   Operation* second = keyspace_write(kWholeAllowance);
