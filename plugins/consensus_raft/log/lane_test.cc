@@ -360,17 +360,39 @@ TEST_F(LaneTest, EntryLargerThanASegmentGetsOneOfItsOwn) {
 
 TEST_F(LaneTest, ABatchThatGrowsWhileItWaitsForALargerSegmentIsWritten) {
   constexpr uint64_t kMicrosecond = 1000;
+  options_.segment_size = 64 << 20;  // a young lane's segments are smaller
   open();
   Client client;
   LaneGroup* group = add(1, &client);
   write(group, &client, entries(1, 1, 1));
   settle();
-  const uint64_t before = client.persisted;
-  for (uint64_t index = 2; index < 100 && client.persisted == before; ++index) {
-    lane_->append(group, entries(1, index, 1, 100 << 10));
+  const uint64_t before = lane_->used_bytes();
+  for (uint64_t index = 2; index < 16 && lane_->used_bytes() == before; ++index) {
+    lane_->append(group, entries(1, index, 1, 3 << 20));
     world_.run_for(10 * kMicrosecond);  // half as long as a job on a worker
   }
-  EXPECT_GT(client.persisted, before);
+  EXPECT_GT(lane_->used_bytes(), before) << "the lane has not begun the next segment";
+  EXPECT_TRUE(world_.run_until([&] { return client.persisted == sequence_; }, kSecond));
+}
+
+TEST_F(LaneTest, AnOversizedSegmentIsDeletedInsteadOfReused) {
+  options_.budget_bytes = 300 << 10;
+  open();
+  Client client;
+  LaneGroup* group = add(1, &client);
+  lane_->append(group, entries(1, 1, 65, 1 << 20));
+  ASSERT_TRUE(world_.run_until([&] { return client.persisted == sequence_; }, 5 * kSecond));
+  for (uint64_t index = 66; index < 76; ++index) {
+    client.durable = LogIndex(index - 1);
+    write(group, &client, entries(1, index, 1, 50 << 10));
+  }
+  settle();
+  for (const auto& [path, content] : disk_.files)
+    EXPECT_LT(content->bytes.size(), 1U << 20) << path;
+  power_cut();
+  open();
+  EXPECT_EQ(lane_->damage(), "");
+  EXPECT_EQ(last_of(1), 75U);
 }
 
 TEST_F(LaneTest, ReadsEntriesBackFromDisk) {

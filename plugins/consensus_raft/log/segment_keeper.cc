@@ -15,7 +15,9 @@ constexpr uint64_t kSizeUnit = 64 << 10;
 // A new file leaves so much of the disk: to the engine, without whose flushes no segment can go,
 // and to what is small.
 constexpr uint64_t kLeftFree = 8 << 20;
-constexpr uint64_t kHeadroomShare = 4;  // headroom may take a quarter of the free space
+constexpr uint64_t kHeadroomShare = 16;  // of the free space, as a divisor
+// A file that grew beyond this and several usual segments is deleted instead of reused.
+constexpr uint64_t kMaxRecycledBytes = 64 << 20;
 
 constexpr uint64_t round_up(uint64_t size) {
   return (size + kSizeUnit - 1) / kSizeUnit * kSizeUnit;
@@ -34,7 +36,7 @@ struct SegmentKeeper::Job {
   uint64_t headroom = 0;   // wanted beyond next.size, if the disk has plenty of space
 
   void add_headroom(uint64_t free_bytes) {
-    if (new_bytes + headroom > free_bytes / kHeadroomShare) return;
+    if (kLeftFree + (new_bytes + headroom) * kHeadroomShare > free_bytes) return;
     next.size = manifest.segments.back().size += headroom;
     new_bytes += headroom;
   }
@@ -264,14 +266,16 @@ void SegmentKeeper::start_job() {
   if (wanted_size_ != 0) {
     if (next_) GREY_MARK("segments: the next one is too small for what waits");
     if (next_) {  // too small for what waits
-      // The batch grows while it waits. It would outgrow one exact fit after another.
-      if (next_->info.size > segment_size_) job->headroom = round_up(wanted_size_);
       free_.push_back(next_->info);
       next_.reset();
     }
     job->prepares = true;
     job->min_size = wanted_size_;
     job->next = choose(wanted_size_, &job->new_bytes);
+    // The batch grows while it waits. It would outgrow one exact fit after another.
+    if (std::exchange(has_enlarged_, wanted_size_ > usual_size()) && has_enlarged_) {
+      job->headroom = std::max(round_up(2 * wanted_size_), job->next.size) - job->next.size;
+    }
   }
   const size_t spares = std::exchange(spares_unwanted_, false) ? 0 : kSpareFiles;
   while (free_.size() > spares) {
@@ -344,6 +348,7 @@ void SegmentKeeper::job_done(const std::shared_ptr<Job>& job) {
   drop_wanted_ = !leaving_.empty() || (next_ && !job->stored);
   // An idle lane starts no other job that would delete them.
   if (freed && free_.size() > kSpareFiles) drop_wanted_ = true;
+  if (freed && job->status.ok()) discard_oversized_spares();
   if (job->status.ok()) {
     if (job->prepares) {
       next_ = std::make_unique<Segment>(Segment{job->next, std::move(job->file)});
@@ -364,6 +369,17 @@ void SegmentKeeper::job_done(const std::shared_ptr<Job>& job) {
   if (freed && !job->status.ok()) return prepare(job->min_size);
   if (next_ || !job->status.ok()) ready_(job->status);
   if (job->status.ok()) start_job();
+}
+
+// They would count against the log's budget in every turn, and each start would read them whole.
+void SegmentKeeper::discard_oversized_spares() {
+  const uint64_t max_bytes = std::max(kMaxRecycledBytes, 4 * segment_size_);
+  std::erase_if(free_, [this, max_bytes](const SegmentInfo& spare) {
+    if (spare.size <= max_bytes) return false;
+    unremoved_.push_back(spare.file);
+    drop_wanted_ = true;
+    return true;
+  });
 }
 
 Result<Ref<File>> SegmentKeeper::open_segment(uint32_t file) {

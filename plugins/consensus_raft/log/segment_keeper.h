@@ -99,6 +99,7 @@ class SegmentKeeper {
   void start_job();
   void carry_out(Job* job);
   void job_done(const std::shared_ptr<Job>& job);
+  void discard_oversized_spares();
   void remove_orphans();
   Result<Ref<File>> open_segment(uint32_t file);
 
@@ -115,7 +116,8 @@ class SegmentKeeper {
   std::vector<SegmentInfo> free_;     // files that no stored manifest lists
   std::vector<SegmentInfo> leaving_;  // dropped, but still listed
   std::vector<SegmentInfo> damaged_;  // after damage, see adopt()
-  std::vector<uint32_t> unremoved_;   // files of a job that no worker took
+  std::vector<uint32_t> unremoved_;   // files that the next job deletes
+  bool has_enlarged_ = false;         // the last preparation was for a batch beyond the usual size
   uint32_t next_file_ = 1;
   uint64_t wanted_size_ = 0;  // of the segment to prepare; 0: none is wanted
   bool drop_wanted_ = false;
