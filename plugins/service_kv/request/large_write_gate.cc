@@ -13,6 +13,7 @@ constexpr uint64_t kLargeRewriteBytes = 64 << 10;
 constexpr uint64_t kRewritesIdleNs = 10'000'000'000;
 constexpr uint32_t kMaxDeclaredWrites = 512;
 // A linearizable read waits for all the entries in flight.
+constexpr uint32_t kMaxRangeDeletions = 64;
 constexpr uint64_t kSlowDeletionNs = 500'000'000;
 constexpr uint64_t kMinSlowDeletions = 4;
 
@@ -21,6 +22,11 @@ uint64_t declared_rewrite_bytes(const Operation& write) {
   const uint64_t allowance = std::min<uint64_t>(
       keyspace_command_head(write.payload.view()).allowance_bytes, kMaxEntryBytes);
   return allowance - std::min(allowance, kAllowancePerPayloadByte * write.payload.size());
+}
+
+bool names_range(const Operation& write) {
+  KeyspaceCommand command;
+  return decode_keyspace_command(write.payload.view(), &command) && command.first().end.size != 0;
 }
 
 }  // namespace
@@ -53,8 +59,9 @@ LargeWriteGate::DeclaredWindow& LargeWriteGate::declared_window_of(const Operati
   // The first attempt of a revocation is cheap, and may release a lock.
   const bool revokes_much =
       verb == KvVersionedVerb::revoke && declared_rewrite_bytes(write) >= kLargeRewriteBytes;
-  const bool deletes = verb == KvVersionedVerb::erase || verb == kEraseStep || revokes_much;
-  return deletes ? declared_deletions_ : declared_others_;
+  if (verb == kEraseStep || revokes_much) return declared_ranges_;
+  if (verb != KvVersionedVerb::erase) return declared_others_;
+  return names_range(write) ? declared_ranges_ : declared_deletions_;
 }
 
 bool LargeWriteGate::try_enter_declared(Operation* operation, uint64_t now_ns) {
@@ -67,7 +74,7 @@ bool LargeWriteGate::try_enter_declared(Operation* operation, uint64_t now_ns) {
                              : !has_waiting_large_ && acquire(*operation, bytes, now_ns);
   if (!may_enter) return false;
   ++declared.in_flight;
-  if (&declared == &declared_deletions_ && !declared.timed) {
+  if (&declared == &declared_ranges_ && !declared.timed) {
     declared.timed = operation;
     declared.timed_since_ns = now_ns;
   }
@@ -91,7 +98,9 @@ void LargeWriteGate::resolved_declared(const Operation& operation, uint64_t now_
     declared.size = std::max(declared.size / 2, std::min(declared.size, kMinDeclaredWrites));
   } else if (!declared.is_slow &&
              (declared.size < 2 * declared.in_flight || declared.has_waiting)) {
-    declared.size = std::min(declared.size + 1, kMaxDeclaredWrites);
+    const uint32_t max_size =
+        &declared == &declared_ranges_ ? kMaxRangeDeletions : kMaxDeclaredWrites;
+    declared.size = std::min(declared.size + 1, max_size);
   }
   --declared.in_flight;
 }

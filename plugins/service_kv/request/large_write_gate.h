@@ -9,9 +9,9 @@
 //
 // A write to a versioned keyspace is not measured, but declares an allowance that the replicas
 // enforce. Finding out that it is too small also costs a read, so these writes have a window
-// too. It doubles with each round, and is halved by each that meets large values. Deletions have
-// one of their own, because even the first attempt at a range reads a page. Their cost
-// is not known, so that window also shrinks while they are slow to be applied.
+// too. It doubles with each round, and is halved by each that meets large values. Deletions of
+// ranges have one of their own, because even their first attempt reads a page. It also shrinks
+// while they are slow to be applied. Single deletions, which release locks, wait for neither.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 
@@ -51,7 +51,8 @@ class LargeWriteGate {
   // them, except that small ones pass those that wait for the budget or the engine.
   void begin_retries() {
     has_waiting_ = has_waiting_large_ = false;
-    declared_deletions_.has_waiting = declared_others_.has_waiting = false;
+    declared_ranges_.has_waiting = declared_deletions_.has_waiting = declared_others_.has_waiting =
+        false;
   }
   // The replica has applied a batch that wrote this many bytes again.
   void applied(uint64_t rewritten_bytes);
@@ -92,7 +93,8 @@ class LargeWriteGate {
   uint64_t resolved_ns_ = 0;
   bool has_waiting_ = false;        // for the window
   bool has_waiting_large_ = false;  // for the budget or the engine
-  DeclaredWindow declared_deletions_;
+  DeclaredWindow declared_ranges_;
+  DeclaredWindow declared_deletions_;  // of one key
   DeclaredWindow declared_others_;
 };
 

@@ -36,9 +36,10 @@ struct LargeWriteGateTest : ::testing::Test {
   Operation* put(uint64_t bytes) {
     return write({{TxnVerb::put, view_of("key"), view_of(std::string(bytes, 'v'))}});
   }
-  Operation* keyspace_write(uint32_t allowance_bytes) {
+  Operation* keyspace_write(uint32_t allowance_bytes, const char* end = "") {
     KvVersionedOperation erase{};
     erase.verb = KvVersionedVerb::erase;
+    erase.end = view_of(end);
     Operation& operation = writes.emplace_back(OperationKind::keyspace_write);
     operation.payload = with_limits(encode_keyspace_command("__keyspace__/{k}", {&erase, 1}).view(),
                                     {allowance_bytes});
@@ -195,19 +196,20 @@ TEST_F(LargeWriteGateTest, TheWindowOfKeyspaceWritesGrowsUntilOneMeetsLargeValue
   EXPECT_EQ(served_probes, 0U);
 }
 
-TEST_F(LargeWriteGateTest, TheWindowOfDeletionsShrinksWhileTheyAreSlow) {
-  const auto round = [&](uint64_t took_ms) {
+TEST_F(LargeWriteGateTest, TheWindowOfRangeDeletionsShrinksWhileTheyAreSlow) {
+  const auto round = [&](const char* end, uint64_t took_ms) {
     std::vector<Operation*> waiting(600);
-    std::ranges::generate(waiting, [&] { return keyspace_write(kFirstAllowanceBytes); });
+    std::ranges::generate(waiting, [&] { return keyspace_write(kFirstAllowanceBytes, end); });
     const std::vector<Operation*> entered = enter(&gate, waiting);
     now_ns += took_ms * 1'000'000;
     for (Operation* operation : entered) gate.resolved(*operation, now_ns);
     return entered.size();
   };
-  for (const size_t window : {16, 32, 64}) EXPECT_EQ(round(100), window);
-  EXPECT_EQ(round(2000), 128U);
-  EXPECT_EQ(round(8000), 32U);
-  for (const size_t window : {4, 8, 16}) EXPECT_EQ(round(100), window);
+  for (const size_t window : {16, 32, 64}) EXPECT_EQ(round("z", 100), window);
+  EXPECT_EQ(round("z", 2000), 64U);
+  EXPECT_EQ(round("z", 8000), 16U);
+  for (const size_t window : {16, 32}) EXPECT_EQ(round("", 8000), window) << "single keys";
+  for (const size_t window : {4, 8, 16}) EXPECT_EQ(round("z", 100), window);
 }
 
 TEST_F(LargeWriteGateTest, LargeAllowancesShareTheBudgetAndSmallOnesPassThem) {
