@@ -11,11 +11,6 @@ namespace {
 constexpr uint64_t kLargeWriteBytes = 1 << 20;
 constexpr uint64_t kLargeRewriteBytes = 64 << 10;
 constexpr uint64_t kRewritesIdleNs = 10'000'000'000;
-constexpr uint32_t kMaxDeclaredWrites = 512;
-// A linearizable read waits for all the entries in flight.
-constexpr uint32_t kMaxRangeDeletions = 64;
-constexpr uint64_t kSlowDeletionNs = 500'000'000;
-constexpr uint64_t kMinSlowDeletions = 4;
 
 // A write that replaces values with ones of the same size has paid for that with its payload.
 uint64_t declared_rewrite_bytes(const Operation& write) {
@@ -54,7 +49,7 @@ bool LargeWriteGate::try_enter(Operation* operation, uint64_t now_ns) {
   return true;
 }
 
-LargeWriteGate::DeclaredWindow& LargeWriteGate::declared_window_of(const Operation& write) {
+WriteWindow& LargeWriteGate::declared_window_of(const Operation& write) {
   const KvVersionedVerb verb = keyspace_command_head(write.payload.view()).verb;
   // The first attempt of a revocation is cheap, and may release a lock.
   const bool revokes_much =
@@ -65,44 +60,22 @@ LargeWriteGate::DeclaredWindow& LargeWriteGate::declared_window_of(const Operati
 }
 
 bool LargeWriteGate::try_enter_declared(Operation* operation, uint64_t now_ns) {
-  DeclaredWindow& declared = declared_window_of(*operation);
-  declared.has_waiting = declared.has_waiting || declared.in_flight >= declared.size;
-  if (declared.has_waiting) return false;
+  WriteWindow& declared = declared_window_of(*operation);
+  if (!declared.has_room()) return false;
   const uint64_t bytes = declared_rewrite_bytes(*operation);
   const bool may_enter = bytes < kLargeRewriteBytes
                              ? engine_admits(operation->payload.size(), now_ns)
                              : !has_waiting_large_ && acquire(*operation, bytes, now_ns);
-  if (!may_enter) return false;
-  ++declared.in_flight;
-  if (&declared == &declared_ranges_ && !declared.timed) {
-    declared.timed = operation;
-    declared.timed_since_ns = now_ns;
-  }
-  return true;
+  if (may_enter) declared.entered(operation, now_ns);
+  return may_enter;
 }
 
 void LargeWriteGate::resolved_declared(const Operation& operation, uint64_t now_ns) {
   const uint64_t bytes = declared_rewrite_bytes(operation);
   if (bytes >= kLargeRewriteBytes) budget_->release(bytes);
-  DeclaredWindow& declared = declared_window_of(operation);
-  if (declared.timed == &operation) {
-    declared.timed = nullptr;
-    const uint64_t took_ns = now_ns - declared.timed_since_ns;
-    declared.is_slow = took_ns > kSlowDeletionNs;
-    if (declared.is_slow) {
-      declared.size = static_cast<uint32_t>(
-          std::max(declared.size * kSlowDeletionNs / took_ns, kMinSlowDeletions));
-    }
-  }
-  if (operation.code == kOverAllowance && operation.wanted_allowance >= kLargeWriteBytes) {
-    declared.size = std::max(declared.size / 2, std::min(declared.size, kMinDeclaredWrites));
-  } else if (!declared.is_slow &&
-             (declared.size < 2 * declared.in_flight || declared.has_waiting)) {
-    const uint32_t max_size =
-        &declared == &declared_ranges_ ? kMaxRangeDeletions : kMaxDeclaredWrites;
-    declared.size = std::min(declared.size + 1, max_size);
-  }
-  --declared.in_flight;
+  const bool met_large_values =
+      operation.code == kOverAllowance && operation.wanted_allowance >= kLargeWriteBytes;
+  declared_window_of(operation).resolved(&operation, met_large_values, now_ns);
 }
 
 bool LargeWriteGate::acquire(const Operation& operation, uint64_t rewritten_bytes,

@@ -8,10 +8,9 @@
 // after a large write.
 //
 // A write to a versioned keyspace is not measured, but declares an allowance that the replicas
-// enforce. Finding out that it is too small also costs a read, so these writes have a window
-// too. It doubles with each round, and is halved by each that meets large values. Deletions of
-// ranges have one of their own, because even their first attempt reads a page. It also shrinks
-// while they are slow to be applied. Single deletions, which release locks, wait for neither.
+// enforce. Finding out that it is too small also costs a read, so these writes have a WriteWindow.
+// Deletions of ranges have one of their own, with a latency target, because even their first
+// attempt reads a page. Single deletions, which release locks, wait for neither.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 
@@ -25,6 +24,7 @@
 #include "request/internal_calls.h"
 #include "request/operation.h"
 #include "request/rewrite_budget.h"
+#include "request/write_window.h"
 
 namespace grey::kv {
 
@@ -51,25 +51,20 @@ class LargeWriteGate {
   // them, except that small ones pass those that wait for the budget or the engine.
   void begin_retries() {
     has_waiting_ = has_waiting_large_ = false;
-    declared_ranges_.has_waiting = declared_deletions_.has_waiting = declared_others_.has_waiting =
-        false;
+    declared_ranges_.begin_retries();
+    declared_deletions_.begin_retries();
+    declared_others_.begin_retries();
   }
   // The replica has applied a batch that wrote this many bytes again.
   void applied(uint64_t rewritten_bytes);
 
  private:
-  static constexpr uint32_t kMinDeclaredWrites = 16;
+  static constexpr uint32_t kMaxDeclaredWrites = 512;
+  // A linearizable read waits for all the entries in flight.
+  static constexpr uint32_t kMaxRangeDeletions = 64;
+  static constexpr uint64_t kRangeDeletionTargetNs = 500'000'000;
 
-  struct DeclaredWindow {
-    uint32_t size = kMinDeclaredWrites;
-    uint32_t in_flight = 0;
-    bool has_waiting = false;
-    const Operation* timed = nullptr;  // one write of each round
-    uint64_t timed_since_ns = 0;
-    bool is_slow = false;  // the last timed write was
-  };
-
-  DeclaredWindow& declared_window_of(const Operation& write);
+  WriteWindow& declared_window_of(const Operation& write);
   bool try_enter_declared(Operation* operation, uint64_t now_ns);
   void resolved_declared(const Operation& operation, uint64_t now_ns);
   // `rewritten_bytes` beside the payload. False also makes later large rewrites wait.
@@ -93,9 +88,9 @@ class LargeWriteGate {
   uint64_t resolved_ns_ = 0;
   bool has_waiting_ = false;        // for the window
   bool has_waiting_large_ = false;  // for the budget or the engine
-  DeclaredWindow declared_ranges_;
-  DeclaredWindow declared_deletions_;  // of one key
-  DeclaredWindow declared_others_;
+  WriteWindow declared_ranges_{kMaxRangeDeletions, kRangeDeletionTargetNs};
+  WriteWindow declared_deletions_{kMaxDeclaredWrites, WriteWindow::kNoLatencyTarget};  // of one key
+  WriteWindow declared_others_{kMaxDeclaredWrites, WriteWindow::kNoLatencyTarget};
 };
 
 }  // namespace grey::kv
