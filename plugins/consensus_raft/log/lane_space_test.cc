@@ -38,6 +38,27 @@ TEST_F(LaneSpaceTest, ReservedSpaceIsNotPromisedTwice) {
   EXPECT_TRUE(lane_->reserve(7000, AppendFor::replication));
 }
 
+TEST_F(LaneSpaceTest, SegmentsGetHeadroomOnlyOnADiskWithPlentyOfSpace) {
+  const auto used_after_two_large_entries = [this](uint64_t free_bytes) {
+    disk_ = TestDisk{};
+    open();
+    disk_.free_bytes = free_bytes;
+    Client client;
+    LaneGroup* group = add(1, &client);
+    write(group, &client, entries(1, 1, 1));
+    settle();
+    lane_->append(group, entries(1, 2, 1, 3 << 20));
+    world_.run_for(10'000);  // the first enlargement is still in progress
+    lane_->append(group, entries(1, 3, 1, 3 << 20));
+    EXPECT_TRUE(world_.run_until([&] { return client.persisted == sequence_; }, kSecond));
+    const uint64_t used = lane_->used_bytes();
+    power_cut();
+    return used;
+  };
+  EXPECT_GT(used_after_two_large_entries(1 << 30), 12U << 20);
+  EXPECT_LT(used_after_two_large_entries(32 << 20), 7U << 20);
+}
+
 // A group without quorum lets go of nothing, and would take what is left if it was carried forward.
 TEST_F(LaneSpaceTest, B27_WhatPinsTheLogTakesNoRoomFromVotes) {
   for (const bool engine_catches_up : {false, true}) {

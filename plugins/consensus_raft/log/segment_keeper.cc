@@ -273,9 +273,11 @@ void SegmentKeeper::start_job() {
     job->min_size = wanted_size_;
     job->next = choose(wanted_size_, &job->new_bytes);
     // The batch grows while it waits. It would outgrow one exact fit after another.
-    if (std::exchange(has_enlarged_, wanted_size_ > usual_size()) && has_enlarged_) {
+    const bool enlarges = wanted_size_ > usual_size();
+    if (enlarges && has_enlarged_) {
       job->headroom = std::max(round_up(2 * wanted_size_), job->next.size) - job->next.size;
     }
+    has_enlarged_ = enlarges;
   }
   const size_t spares = std::exchange(spares_unwanted_, false) ? 0 : kSpareFiles;
   while (free_.size() > spares) {
