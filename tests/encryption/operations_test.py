@@ -145,6 +145,8 @@ class Operations(EncryptionTest):
 
         first = Path(node.data_dir, "keyring").read_bytes()[24:32]
         wait_until(is_old_key_only_in_tables, PATIENCE_S, "the truncation of the log", 0.1)
+        # The handover at the stop leaves the other node in office, with an entry that it may not have committed.
+        cluster.greyctl("cluster", "transfer-leader", node.id)
         self.assertEqual(node.stop(), 0)
         engine = Path(node.data_dir, "rocksdb")
         disk = engine.rename(Path(cluster.directory, "disk"))

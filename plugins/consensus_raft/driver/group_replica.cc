@@ -54,8 +54,8 @@ GroupReplica::GroupReplica(GroupHost* host, LogHandle* log, Restoration restored
       loop_index_(host->loop()->index()),
       core_(core_options(host, options), std::move(restored.state), host->now()),
       elections_(configuration().rank_of(self_)),
-      new_log_(std::move(restored.new_log)),
-      refills_engine_(new_log_.has_value()),
+      refill_(std::move(restored.new_log), host->now().monotonic_ns,
+              host->options().election_timeout_ns),
       metrics_(GroupMetrics::make(host->host()->meter(), options.group)) {
   applier_ = std::make_unique<Applier>(host, machine, static_cast<ApplyTarget*>(this),
                                        LogIndex(machine->applied().index));
@@ -169,11 +169,11 @@ Status GroupReplica::room_for(uint64_t bytes, AppendFor purpose) const {
 
 void GroupReplica::carry_out() {
   core_.take_effects(&effects_);
-  if (new_log_ && (!effects_.append.empty() || effects_.truncate_from)) {
-    log_->reset(*new_log_, nullptr);
+  if (refill_.has_old_log() && (!effects_.append.empty() || effects_.truncate_from)) {
+    log_->reset(refill_.new_log(), nullptr);
     give_up_old_log();
   }
-  if (!new_log_ && core_.damaged_until() != log_->state().damaged_until) on_damage();
+  if (!refill_.has_old_log() && core_.damaged_until() != log_->state().damaged_until) on_damage();
   const bool writes = effects_.sequence != 0 || effects_.hard_state || effects_.truncate_from;
   if (writes) log_->append(&effects_);
   send_messages();
@@ -280,6 +280,7 @@ bool GroupReplica::receive(uint32_t from_node, Message message) {
   RemovalProbe::readdress(&message, self_);
   if (stopping_ || message.to != self_) return true;
   if (!homes_.accept(configuration(), message.from, from_node)) return true;
+  if (refill_.defers(message, host_->now().monotonic_ns)) return true;
   if (!has_room_for(message) || !overfill_.admit(message)) {
     GREY_MARK("space: a follower without room takes no entries");
     host_->wake(this);  // its step ends any reservation

@@ -10,6 +10,7 @@
 #include "core/raft.h"
 #include "driver/applier.h"
 #include "driver/election_policy.h"
+#include "driver/engine_refill.h"
 #include "driver/group_host.h"
 #include "driver/log_face.h"
 #include "driver/log_flusher.h"
@@ -233,12 +234,9 @@ class GroupReplica final : public Implements<Group>,
   uint64_t yield_not_before_ns_ = 0;
   uint32_t write_quorum_ = 0;
   bool had_room_ = false;  // as the core was told
-  // See Restoration: as long as this is set, the log on the disk is that of an earlier life, which
-  // counts again if the engine comes back.
-  std::optional<SnapshotMeta> new_log_;
-  const bool refills_engine_;  // that lacked what the log was cut to; read while it is damaged
-  bool older_copy_ = false;    // of its data had come back: the others remember more
-  LogIndex readable_from_;     // after damage: what it had is there again once this is applied
+  EngineRefill refill_;
+  bool older_copy_ = false;  // of its data had come back: the others remember more
+  LogIndex readable_from_;   // after damage: what it had is there again once this is applied
   bool stopping_ = false;
   bool stopped_ = false;
   uint32_t log_reads_ = 0;

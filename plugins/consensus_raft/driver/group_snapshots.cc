@@ -195,7 +195,7 @@ void GroupReplica::installed(const SnapshotMeta& meta) {
     keep->core().snapshot_installed(meta);
     keep->finish_install(meta.position);
   });
-  if (new_log_) give_up_old_log();
+  if (refill_.has_old_log()) give_up_old_log();
 }
 
 void GroupReplica::finish_install(LogPosition snapshot) {

@@ -82,7 +82,7 @@ void GroupReplica::on_damage() {
 // What it had acknowledged is gone for good. Behind a reset of the log.
 void GroupReplica::give_up_old_log() {
   GREY_MARK("recovery: a log whose engine was lost is given up");
-  new_log_.reset();
+  refill_.old_log_discarded();
   log_->put_state(core_.damaged_until(), std::nullopt);
 }
 
@@ -106,7 +106,7 @@ void GroupReplica::status(GroupStatus* out) noexcept {
     status.role = GroupRole::removed;
   } else if (core_.damaged()) {
     status.problem =
-        refills_engine_
+        refill_.was_needed()
             ? "storage engine is new or its disk is missing; rebuilding from other replicas"
         : older_copy_ ? "the data directory was rolled back; not voting until caught up"
                       : "the end of the log was lost; waiting to catch up from a leader. If a "

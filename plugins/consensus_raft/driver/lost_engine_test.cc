@@ -42,6 +42,30 @@ TEST_F(LostEngineTest, NothingIsGivenUpWhileNobodyCanFillIt) {
   expect_filled();
 }
 
+// The leader outlives a quick restart of its only follower, but cannot commit without it.
+TEST_F(LostEngineTest, TheLogIsKeptIfTheLeaderHasNoMajorityWithoutIt) {
+  start_all();
+  crash(2);
+  put_many(400);
+  ASSERT_TRUE(world_.run_until([&] { return all_equal(); }, 10 * kSecond));
+  const uint64_t first_index = nodes_[behind_]->status(1).first_index;
+  ASSERT_GT(first_index, 100u) << "nothing was compacted";
+  put_many(1);
+  take_engine(behind_);
+  come_back();
+  ASSERT_EQ(leader_of(1), 1u);
+  world_.run_for(10 * kSecond);
+  EXPECT_EQ(installs(), 0u);
+
+  crash(behind_);
+  world_.run_for(5 * kSecond);
+  ASSERT_EQ(leader_of(1), 0u);
+  states_[behind_].engines[1] = engines_[behind_];
+  come_back();
+  put_many(3);
+  EXPECT_TRUE(world_.run_until([&] { return all_equal(); }, 10 * kSecond));
+}
+
 TEST_F(LostEngineTest, OneOfThreeIsFilledAgain) {
   start_all();
   put_many(400);
@@ -49,6 +73,8 @@ TEST_F(LostEngineTest, OneOfThreeIsFilledAgain) {
   take_engine(behind_);
   put_many(3);
   come_back();
+  // The engine has the snapshot a moment before the log does.
+  ASSERT_TRUE(world_.run_until([&] { return nodes_[behind_]->status(1).installed; }, 10 * kSecond));
   expect_filled();
   EXPECT_EQ(installs(), 1u);
   crash(behind_);

@@ -35,7 +35,7 @@ TEST_F(SnapshotTest, AWindowOfChunksIsOnItsWay) {
 
 // The second one has lost its engine and its log's beginning is gone, too.
 TEST_F(SnapshotTest, SeveralFollowersAreFilledAtOnce) {
-  settings_["snapshot_rate"] = 4 << 20;
+  settings_["snapshot_rate"] = 1 << 20;  // the first transfer outlasts the wait of EngineRefill
   leave_behind();
   crash(2);
   states_[2].engines[1] = TestEngine{};
