@@ -156,9 +156,11 @@ def key_entries() -> list[Entry]:
         *map(read, ("TYPE", "TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME")),
         rewrite("EXPIRE", 86400), rewrite("PEXPIRE", 86_400_000), rewrite("EXPIREAT", YEAR_2100),
         rewrite("PEXPIREAT", 1000 * YEAR_2100),
-        sequence("PERSIST", "large values", lambda number: [["EXPIRE", large_key(number), 86400],
-                                                            ["PERSIST", large_key(number)]],
-                 depth=4, variants=SHARDS, needs=(LARGE,)),
+        # The node admits each rewrite separately, and under this load rarely two of one connection in a row.
+        # Either command therefore counts as progress; a single connection must still get all responses.
+        series("PERSIST", "large values", lambda number: [["EXPIRE", large_key(number), 86400],
+                                                          ["PERSIST", large_key(number)]],
+               depth=4, variants=SHARDS, needs=(LARGE,)),
         move("RENAME"), move("RENAMENX"),
         redis("COPY", "large values", lambda number: [large_key(number), f"written/{number}", "REPLACE"], depth=8,
               variants=SHARDS, needs=(LARGE,)),
