@@ -34,6 +34,7 @@ grey_add_test(api_resp_test
   SOURCES command_test.cc memory_limits_test.cc pacer_test.cc request_parser_test.cc session_loading_test.cc
           session_test.cc session_long_read_test.cc words_test.cc bus/bus_loop_test.cc
           introspection/introspection_test.cc keyspace/place_table_test.cc keyspace/random_key_search_test.cc
+          keyspace/keyspace_commands_test.cc
           notifications/notification_channels_test.cc notifications/notification_watches_test.cc
           optimistic/optimistic_batch_test.cc optimistic/overlay_run_test.cc
           optimistic/turn_table_test.cc pubsub/loop_subscribers_test.cc pubsub/subscription_index_test.cc

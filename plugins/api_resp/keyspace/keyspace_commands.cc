@@ -175,6 +175,16 @@ class RandomKeyWork final : public KeyspaceWork {
 
   void page_read(KeyPage page) override {
     if (search_.take(page)) return read(search_.range(), search_.limits());
+    respond();
+  }
+
+  // An overloaded node refuses most pages, so hardly any search would get all that it needs.
+  void page_failed(const StoreError& error) override {
+    if (error.code == KvCode::busy && search_.key()) return respond();
+    fail(error.text);
+  }
+
+  void respond() {
     const std::optional<std::string>& key = search_.key();
     key ? reply.bulk(*key) : reply.null();
     finish();

@@ -48,7 +48,8 @@ class FakeKv final : public Extensible<KvService> {
     ranges.push_back(*request);
     starts.push_back(string_of(request->start));
     ends.push_back(string_of(request->end));
-    post(loop, [this, done] {
+    post(loop, [this, done, is_refused = ranges.size() > served_ranges] {
+      if (is_refused) return done->done(range_refusal, "because", nullptr, 0, false, 0);
       const KvItem items[] = {{view_of("a"), view_of("1"), 5, 0},
                               {view_of("a\xff"), view_of("\xff"), 6, 0}};
       done->done(KvCode::ok, "", items, 2, true, range_age_ms);
@@ -68,6 +69,8 @@ class FakeKv final : public Extensible<KvService> {
   KvCode code = KvCode::ok;
   uint64_t act_deadline_ns = 0;
   uint64_t range_age_ms = 56;
+  size_t served_ranges = SIZE_MAX;  // later ones fail with `range_refusal`
+  KvCode range_refusal = KvCode::busy;
   std::string value = "bytes";
   size_t most_under_way = 0;
   bool hold = false;  // answers wait in `held` until the test calls or posts them
