@@ -41,9 +41,10 @@ struct Settings {
   std::string version = kEtcdVersion;
 };
 
-// The calls that are open on one event loop, except long-lived ones.
-struct alignas(64) OpenCalls {
-  uint64_t count = 0;
+// Counts over all connections of one event loop.
+struct alignas(64) LoopTotals {
+  uint64_t open_calls = 0;       // except long-lived ones
+  uint64_t copying_clients = 0;  // see Client::set_copying()
 };
 
 // Any loop.
@@ -85,7 +86,7 @@ class Endpoint {
   // By loop, and common to all endpoints. Each is used only on its loop.
   std::vector<SharedEvents*> shared_events;
   std::vector<std::shared_ptr<ListAdmission>> lists;
-  std::vector<std::shared_ptr<OpenCalls>> open_calls;
+  std::vector<std::shared_ptr<LoopTotals>> totals;
   std::atomic<uint32_t> snapshots{0};  // that are being sent
   std::atomic<uint64_t> refused_lists{0};
 

@@ -70,7 +70,7 @@ Status EtcdApi::start(ErrorText* error) noexcept {
   for (uint32_t i = 0; i < host()->loop_count(); ++i) {
     shared_events_.emplace_back(memory_.get(), host()->loop(i));
     lists_.push_back(std::make_shared<ListAdmission>());
-    open_calls_.push_back(std::make_shared<OpenCalls>());
+    totals_.push_back(std::make_shared<LoopTotals>());
   }
   members_.emplace(host(), addresses);
   for (const auto& [keyspace, address] : addresses) {
@@ -91,7 +91,7 @@ Endpoint* EtcdApi::endpoint_of(const std::string& keyspace, const std::string& a
   endpoint->members = &*members_;
   for (SharedEvents& events : shared_events_) endpoint->shared_events.push_back(&events);
   endpoint->lists = lists_;
-  endpoint->open_calls = open_calls_;
+  endpoint->totals = totals_;
   return endpoint.get();
 }
 

@@ -45,7 +45,7 @@ class EtcdApi final : public PluginBase {
   // These three are by loop.
   std::deque<SharedEvents> shared_events_;
   std::vector<std::shared_ptr<ListAdmission>> lists_;
-  std::vector<std::shared_ptr<OpenCalls>> open_calls_;
+  std::vector<std::shared_ptr<LoopTotals>> totals_;
   std::optional<MemberDirectory> members_;
   // By keyspace. One stays when its port is closed, so that its term cannot fall.
   std::map<std::string, std::unique_ptr<Endpoint>> endpoints_;

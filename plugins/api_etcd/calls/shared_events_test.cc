@@ -17,6 +17,16 @@ class SharedEventsTest : public SessionFixture {
     call.stall();
     return call;
   }
+  std::vector<Http2Client*> watchers_with_full_sockets(std::string_view key) {
+    std::vector<Http2Client*> clients(20);
+    for (Http2Client*& client : clients) {
+      client = &connect<Http2Client>();
+      client->set_window(1 << 30);
+      created(client->watch(key));
+      client->readable_bytes = 0;
+    }
+    return clients;
+  }
   void put(const std::string& key, uint64_t bytes, char letter = 'x') {
     service.put(key, std::string(bytes, letter));
     settle();
@@ -208,6 +218,47 @@ TEST_F(SharedEventsTest, SocketsGetSmallWindowsWhileMemoryIsShort) {
   occupy(0);
   put("a", 500'000);
   EXPECT_GT(std::min(grpc.most_unsent_bytes, json.most_unsent_bytes), 500'000U);
+}
+
+TEST_F(SharedEventsTest, TheSocketsOfManyWatchersShareAQuarterOfTheBudget) {
+  const std::vector<Http2Client*> clients = watchers_with_full_sockets("a");
+  put("a", 2'000'000);
+  for (const Http2Client* client : clients) {
+    EXPECT_GT(client->socket.unsent, 90 * kKiB);
+    EXPECT_LT(client->socket.unsent, 120 * kKiB);
+  }
+  for (Http2Client* client : clients) client->readable_bytes = UINT64_MAX;
+  pass_ms(300);
+  for (Http2Client* client : clients) {
+    EXPECT_EQ(responses(client->calls.back()), Lines{"0@2 a=2000000*x"});
+  }
+
+  grpc.set_window(1 << 30);
+  created(grpc.watch("b"));
+  put("b", 2'000'000);
+  EXPECT_GT(grpc.most_unsent_bytes, kMiB) << "a single watcher gets the whole window again";
+}
+
+TEST_F(SharedEventsTest, WatchersWithClosedWindowsDoNotReduceTheShareOfOthers) {
+  for (int i = 0; i < 20; ++i) stalled_watch("a");
+  put("a", 1'000'000);
+  grpc.set_window(1 << 30);
+  created(grpc.watch("b"));
+  put("b", 2'000'000);
+  EXPECT_GT(grpc.most_unsent_bytes, kMiB);
+}
+
+TEST_F(SharedEventsTest, NewEventsDoNotPostponeTheNextFlush) {
+  grpc.set_window(1 << 30);
+  Http2Call& watch = created(grpc.watch("a"));
+  watchers_with_full_sockets("a");
+  created(grpc.watch("b"));
+  grpc.readable_bytes = 0;
+  put("a", 150'000);
+  for (int i = 0; i < 10; ++i) put("b", 1);
+  grpc.readable_bytes = UINT64_MAX;
+  pass_ms(60);
+  EXPECT_EQ(responses(watch), Lines{"0@2 a=150000*x"});
 }
 
 TEST_F(SharedEventsTest, AClientIsNotBlamedForTheSmallWindowsOfABusyLoop) {

@@ -15,7 +15,7 @@ Client::Client(Endpoint* served, Stream* stream, Ref<MemoryAccount> memory,
       stream_(Ref<Stream>::share(stream)),
       load_(std::make_shared<ClientLoad>()),
       wake_(std::move(wake)),
-      loop_calls_(served->open_calls[stream->loop()->index()]) {
+      loop_totals_(served->totals[stream->loop()->index()]) {
   load_->memory = std::move(memory);
 }
 
@@ -47,25 +47,41 @@ void Client::write(std::string_view bytes) {
   is_congested_ = stream_->write(view_of(bytes)).code == StatusCode::busy;
 }
 
+void Client::disconnect() {
+  set_copying(false);
+  is_connected_ = false;
+}
+
+void Client::set_copying(bool is_copying) {
+  if (!is_connected_ || std::exchange(is_copying_, is_copying) == is_copying) return;
+  is_copying ? ++loop_totals_->copying_clients : --loop_totals_->copying_clients;
+}
+
+// The copying clients divide a quarter of the budget among them. With whole windows, many slow
+// ones would fill the budget with copies of a single batch.
 uint64_t Client::write_window() const {
   // A socket is congested above 1 MiB.
   constexpr uint64_t kWholeWindowBytes = 5 << 18;
   constexpr uint64_t kSmallWindowBytes = 32 << 10;
   constexpr uint64_t kSmallestWindowBytes = 4 << 10;
-  if (output.shared_bytes == 0 || memory()->may_keep(kWholeWindowBytes) != 0) return UINT64_MAX;
-  const uint64_t window =
-      memory()->may_keep(kSmallWindowBytes) != 0 ? kSmallWindowBytes : kSmallestWindowBytes;
+  if (output.shared_bytes == 0) return UINT64_MAX;
+  const uint64_t clients = loop_totals_->copying_clients + (is_copying_ ? 0 : 1);
+  uint64_t window = std::max(memory()->limit_bytes() / 4 / clients, kSmallWindowBytes);
+  if (memory()->may_keep(kWholeWindowBytes) == 0) {
+    window = memory()->may_keep(kSmallWindowBytes) != 0 ? kSmallWindowBytes : kSmallestWindowBytes;
+  }
+  if (window >= kWholeWindowBytes) return UINT64_MAX;
   return window - std::min(window, stream_->unsent_bytes());
 }
 
 void Client::add_call() {
   call_bytes += kCallStateBytes;
-  ++loop_calls_->count;
+  ++loop_totals_->open_calls;
 }
 
 void Client::remove_call() {
   call_bytes -= kCallStateBytes;
-  --loop_calls_->count;
+  --loop_totals_->open_calls;
 }
 
 // The budget lets small holders exceed its limit, so that large responses cannot block them. A
@@ -73,7 +89,7 @@ void Client::remove_call() {
 bool Client::has_too_many_calls() const {
   constexpr uint64_t kFewCalls = 16;
   return call_bytes > kFewCalls * kCallStateBytes &&
-         loop_calls_->count * kCallStateBytes > memory()->limit_bytes() / 2;
+         loop_totals_->open_calls * kCallStateBytes > memory()->limit_bytes() / 2;
 }
 
 void Client::report_load() const {

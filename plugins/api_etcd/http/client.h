@@ -45,15 +45,18 @@ class Client {
   void release_input();
 
   // The connection has ended, so the stream must not be called any more.
-  void disconnect() { is_connected_ = false; }
+  void disconnect();
 
   // Sends the bytes, or drops them once the connection has ended.
   void write(std::string_view bytes);
   // So much waits in the socket that nothing more should be written.
   bool is_congested() const { return is_congested_; }
   void mark_writable() { is_congested_ = false; }
-  // How much of the queues may be written now. The socket copies shared bytes, so while memory is
-  // short, it gets them in small parts.
+  // Whether its socket is about to get shared bytes, or is all that holds them back. A client whose
+  // HTTP/2 window is closed needs no copies, and does not count.
+  void set_copying(bool is_copying);
+  // How much of the queues may be written now. The socket copies shared bytes, so it gets them in
+  // small parts while many clients are copying, or while memory is short.
   uint64_t write_window() const;
   // Whether the last flush has used its whole window, and must be repeated without a wake().
   void set_throttled(bool is_throttled) { is_throttled_ = is_throttled; }
@@ -84,13 +87,14 @@ class Client {
   const Ref<Stream> stream_;
   const std::shared_ptr<ClientLoad> load_;
   const std::function<void()> wake_;
-  const std::shared_ptr<OpenCalls> loop_calls_;
+  const std::shared_ptr<LoopTotals> loop_totals_;
   std::string token_;
   Caller caller_;  // for token_
   uint32_t input_holds_ = 0;
   bool is_connected_ = true;
   bool is_congested_ = false;
   bool is_throttled_ = false;
+  bool is_copying_ = false;
   uint64_t written_bytes_ = 0;
 };
 

@@ -13,6 +13,7 @@ void OutputQueue::push(std::string bytes) {
 }
 
 void OutputQueue::push(SharedBytes bytes) {
+  client_->set_copying(true);
   add({{}, std::move(bytes)});
 }
 

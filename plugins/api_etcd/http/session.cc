@@ -103,6 +103,8 @@ void Session::run() noexcept {
   const bool stays_open = protocol_->flush();
   const bool has_progressed = client_.written_bytes() != written_bytes;
   if (client_.is_throttled()) flush_again(has_progressed);
+  client_.set_copying(client_.output.shared_bytes != 0 &&
+                      (client_.is_throttled() || client_.is_congested()));
   // Every frame that is read may queue a response.
   const bool is_backed_up = client_.is_congested() || (client_.is_throttled() && !has_progressed);
   if (std::exchange(holds_input_, is_backed_up) != is_backed_up)
@@ -113,6 +115,8 @@ void Session::run() noexcept {
 
 // A socket reports that it has drained only after it was congested.
 void Session::flush_again(bool has_progressed) {
+  // New responses also cause flushes. They must not lengthen the wait.
+  if (std::exchange(is_retry_armed_, true) && !has_progressed) return;
   retry_ns_ = has_progressed ? 0 : std::clamp(2 * retry_ns_, kShortestRetryNs, kLongestRetryNs);
   if (!retry_timer_) retry_timer_ = Ref<Timer>::adopt(loop()->make_timer(&retry_task_));
   retry_timer_->arm(loop()->now_ns() + retry_ns_ + 1);

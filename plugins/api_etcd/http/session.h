@@ -48,7 +48,11 @@ class Session final : public ServerSession, private Task {
   uint64_t received_bytes_ = 0;
   uint64_t transferred_at_check_ = 0;
   uint32_t slow_checks_ = 0;
-  FunctionTask retry_task_{[this] { wake(); }};
+  FunctionTask retry_task_{[this] {
+    is_retry_armed_ = false;
+    wake();
+  }};
+  bool is_retry_armed_ = false;
   Ref<Timer> retry_timer_;
   uint64_t retry_ns_ = 0;
 };

@@ -63,7 +63,7 @@ TestServer::TestServer(uint64_t memory_bytes, const Settings& settings)
   endpoint_.service = &service;
   endpoint_.shared_events = {&shared_events_};
   endpoint_.lists = {std::make_shared<ListAdmission>()};
-  endpoint_.open_calls = {std::make_shared<OpenCalls>()};
+  endpoint_.totals = {std::make_shared<LoopTotals>()};
   (void)server_.listen("grpc", "", nullptr);
 }
 
