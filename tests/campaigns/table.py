@@ -119,11 +119,12 @@ CLUSTERS = [
       for engine in ENGINES for name, case in (("healthy", "without_faults"), ("kills", "with_kills"))),
     Campaign("splits-upgrade", 3, with_release("0.4.0", python("splits/upgrade_test.py")),
              ["build-product", "build-0.4.0"]),
+    # These mostly wait: a split that lost its only copy is retried after 30 seconds.
     Campaign("splits-and-restores-kills", 25, python("encryption/bulk_crashes_test.py", *CRASH_SWEEPS),
-             ["build-tests"]),
+             ["build-tests"], jobs=3),
     Campaign("splits-and-restores-power-cuts", 30,
              python("faults/power_cuts_test.py", *CRASH_SWEEPS, "MixedEngines.test_steps_of_encrypted_rocksdb",
-                    "MixedEngines.test_steps_of_lmdb"), ["build-tests"]),
+                    "MixedEngines.test_steps_of_lmdb"), ["build-tests"], jobs=3),
     *parts("overload", python("overload/overload_test.py", *(f"--long --part {k}/4" for k in range(1, 5))), 1,
            minutes=20, needs=["build-tests"]),
     # Both engines at once, however many cores there are: each takes 50 minutes.
