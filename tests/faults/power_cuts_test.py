@@ -105,6 +105,10 @@ class OneNodesCrashPoints(CrashPoints):
         return super().command(index, command) if index == self.index else command
 
 
+def phases_of_splits(listing):
+    return {job["subject"]: job["phase"] for job in listing["jobs"] if job["kind"] == "split"}
+
+
 class MixedEngines(OnDisk, EncryptionTest):
     """All nodes lose power when one of them reaches its step. Each step has a split of its own."""
 
@@ -121,13 +125,16 @@ class MixedEngines(OnDisk, EncryptionTest):
             node.allowed_exits = {-signal.SIGKILL}
 
     def split_phases(self):
-        jobs = self.cluster.nodes[2].document("/v1/cluster/jobs")["jobs"]
-        return {job["subject"]: job["phase"] for job in jobs if job["kind"] == "split"}
+        return phases_of_splits(self.cluster.nodes[2].document("/v1/cluster/jobs"))
 
     def start_split(self, shard):
-        """Returns whether it has a job. The request fails if the crash comes first."""
-        return (f"shard {shard}" in self.split_phases()
-                or self.cluster.nodes[2].call(None, "POST", "/v1/cluster/split", {"shard": shard}).status < 300)
+        """Returns whether it has a job. Either request fails if the crash comes first."""
+        node = self.cluster.nodes[2]
+        listing = node.call(None, "GET", "/v1/cluster/jobs")
+        if listing.status in (503, 504):
+            return False
+        return (f"shard {shard}" in phases_of_splits(listing.json())
+                or node.call(None, "POST", "/v1/cluster/split", {"shard": shard}).status < 300)
 
     def is_split(self, shards):
         return all(node.metrics().count("\ngrey_raft_leader{") == shards + 1 for node in self.cluster.nodes)
