@@ -30,7 +30,9 @@ class Steps:
             self.assertEqual(self.markers.find(self.node), {})
 
     def splits(self):
-        return [job for job in self.node.document("/v1/cluster/jobs")["jobs"] if job["kind"] == "split"]
+        """Empty while the control group has no leader, as after a stall of the disk."""
+        listing = self.node.call(None, "GET", "/v1/cluster/jobs")
+        return [] if listing.status == 503 else [job for job in listing.json()["jobs"] if job["kind"] == "split"]
 
     def start_split(self):
         return self.splits() or self.node.call(None, "POST", "/v1/cluster/split", {"shard": 0}).status < 300
