@@ -74,6 +74,7 @@ class CrashSweep(EncryptionTest):
         """Repeats operation(step) on the saved directory until it ends before that step."""
         cluster, node = self.cluster, self.node
         key, written = cluster.key, cluster.written
+        earlier = len(self.crashes())
         self.max_retried_requests += 0 if Settings.sample else MAX_STEPS  # the first read after each restart
         node.allowed_exits = {-signal.SIGKILL}  # at a crash point
         self.points.control, self.points.paths = Path(cluster.directory, "crash-step"), paths
@@ -96,9 +97,10 @@ class CrashSweep(EncryptionTest):
             self.assert_intact()
             self.markers.check_readable(cluster)
             node.kill()
-            if len(self.crashes()) == count:
+            if len(self.crashes()) == earlier + count:
                 break
-        report(f"killed at {count} steps: {', '.join(map(' '.join, self.crashes()))}")
+        cluster.key, cluster.written = key, written
+        report(f"killed at {count} steps: {', '.join(map(' '.join, self.crashes()[earlier:]))}")
         self.assertGreater(count, 1)
 
     def start_armed(self, step):
@@ -109,8 +111,11 @@ class CrashSweep(EncryptionTest):
 
 class Crashes(CrashSweep):
     def sweep_key_change(self, operation, check):
-        self.sweep(operation, check, KEY_FILES if Settings.sample else "*")
+        """Background work shifts the steps between runs, so only a sweep of the key files is sure to hit each."""
+        self.sweep(operation, check, KEY_FILES)
         self.assertLessEqual({("rename", "keyring"), ("rename", "keyring.copy")}, set(self.crashes()))
+        if not Settings.sample:
+            self.sweep(operation, check)
 
     def check_rewrite_finishes(self):
         self.rewrite()
