@@ -21,6 +21,7 @@ class BatchRead : protected BatchOwner {
       : host_(host),
         replica_(replica),
         operation_(operation),
+        lane_(lane_of(*operation)),
         done_(std::move(done)),
         engine_(host->loop(), host->storage(), replica->group_number()) {
     batch_.limit_retries(operation->deadline_ns);
@@ -33,7 +34,7 @@ class BatchRead : protected BatchOwner {
 
   // Fetches what the batch lacks, or ends with `would_block` if the FetchQueue has no slot.
   void fetch(Status would_block) {
-    if (!fetches_ && !host_->fetches()->try_acquire()) return end(would_block);
+    if (!fetches_ && !host_->fetches()->try_acquire(lane_)) return end(would_block);
     fetches_ = true;
     batch_.fetch();
   }
@@ -41,7 +42,7 @@ class BatchRead : protected BatchOwner {
   void end(Status status) {
     batch_.close();
     if (!fetches_) return finish(status);
-    host_->fetches()->release();
+    host_->fetches()->release(lane_);
     // Posted, because the batch is the caller.
     engine_.close(completion(
         [this, status](Status) { post(host_->loop(), [this, status] { finish(status); }); }));
@@ -59,6 +60,7 @@ class BatchRead : protected BatchOwner {
   RouteHost* const host_;
   ShardReplica* const replica_;
   Operation* const operation_;
+  const FetchLane lane_;
   std::function<void(Status)> done_;
   EngineCalls engine_;
   ApplyBatch batch_{&engine_, this};

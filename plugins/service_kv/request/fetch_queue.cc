@@ -10,8 +10,13 @@ namespace {
 constexpr uint32_t kResumedPerIteration = 256;
 constexpr uint32_t kInitialWindow = 16;
 constexpr uint64_t kSmallestWindow = 4;
+constexpr uint32_t kSlotsReservedForGets = 2;
 constexpr uint64_t kWindowBytes = 32 << 20;
 constexpr uint64_t kWindowIdleNs = 1'000'000'000;
+
+FetchLane opposite_of(FetchLane lane) {
+  return lane == FetchLane::gets ? FetchLane::others : FetchLane::gets;
+}
 
 }  // namespace
 
@@ -19,15 +24,27 @@ uint32_t fetch_slots_per_loop(uint32_t loops) {
   return std::max(512 / loops, 128U);
 }
 
+FetchLane lane_of(const Operation& operation) {
+  const bool is_get =
+      operation.kind == OperationKind::get || (operation.kind == OperationKind::keyspace_read &&
+                                               operation.read_as<KeyspaceReadProgress>().is_get);
+  return is_get ? FetchLane::gets : FetchLane::others;
+}
+
 FetchQueue::FetchQueue(Loop* loop, uint32_t slots)
     : loop_(loop), slots_(slots), window_(std::min(slots, kInitialWindow)) {}
 
-bool FetchQueue::try_acquire() {
+bool FetchQueue::has_slot(FetchLane lane) const {
+  return used_ < window_ || (lane == FetchLane::gets && used_by_gets_ < kSlotsReservedForGets);
+}
+
+bool FetchQueue::try_acquire(FetchLane lane) {
   if (used_ == 0 && loop_->now_ns() - released_ns_ > kWindowIdleNs) {
     window_ = std::min(window_, kInitialWindow);
   }
-  if (used_ >= window_ || (has_waiters() && !resuming_)) return false;
+  if (!has_slot(lane) || (has_waiters() && !resuming_)) return false;
   ++used_;
+  if (lane == FetchLane::gets) ++used_by_gets_;
   return true;
 }
 
@@ -37,9 +54,11 @@ bool FetchQueue::try_acquire_ahead() {
   return true;
 }
 
-void FetchQueue::release() {
+void FetchQueue::release(FetchLane lane) {
+  // Otherwise the gets beyond the window would undo its shrinking while the large reads still run.
+  if (used_ <= window_) window_ = std::min(window_ + 1, slots_);
   --used_;
-  window_ = std::min(window_ + 1, slots_);
+  if (lane == FetchLane::gets) --used_by_gets_;
   released_ns_ = loop_->now_ns();
   schedule();
 }
@@ -61,15 +80,8 @@ bool FetchQueue::may_evaluate(uint64_t bytes) {
   return std::exchange(evaluated_bytes_, evaluated_bytes_ + bytes) < kIterationBytes;
 }
 
-FetchQueue::Lane& FetchQueue::lane_of(const Operation& operation) {
-  const bool is_get =
-      operation.kind == OperationKind::get || (operation.kind == OperationKind::keyspace_read &&
-                                               operation.read_as<KeyspaceReadProgress>().is_get);
-  return lanes_.at(is_get ? 0 : 1);
-}
-
 void FetchQueue::wait(Operation* operation) {
-  Lane& lane = lane_of(*operation);
+  std::list<Operation*>& lane = waiters(lane_of(*operation));
   operation->state = OperationState::queued;
   operation->read().queue_position = lane.insert(lane.end(), operation);
   if (!timer_) timer_ = Ref<Timer>::adopt(loop_->make_timer(this));
@@ -77,23 +89,29 @@ void FetchQueue::wait(Operation* operation) {
 }
 
 void FetchQueue::leave(Operation* operation) {
-  lane_of(*operation).erase(operation->read().queue_position);
+  waiters(lane_of(*operation)).erase(operation->read().queue_position);
   operation->state = OperationState::fetching;
   if (!has_waiters()) timer_ = {};
 }
 
+Operation* FetchQueue::next_to_resume() {
+  for (const FetchLane lane : {next_lane_, opposite_of(next_lane_)}) {
+    if (!waiters(lane).empty() && has_slot(lane)) return waiters(lane).front();
+  }
+  return nullptr;
+}
+
 void FetchQueue::schedule() {
-  if (has_waiters() && used_ < window_) timer_->arm(loop_->now_ns());
+  if (next_to_resume()) timer_->arm(loop_->now_ns());
 }
 
 void FetchQueue::run() noexcept {
   resuming_ = true;
   spent_bytes_ = 0;
-  for (uint32_t i = 0; i < kResumedPerIteration && used_ < window_ && has_waiters(); ++i) {
-    if (is_spent()) break;
-    if (lanes_.at(next_lane_).empty()) next_lane_ ^= 1U;
-    Operation* operation = lanes_.at(next_lane_).front();
-    next_lane_ ^= 1U;
+  for (uint32_t i = 0; i < kResumedPerIteration && !is_spent(); ++i) {
+    Operation* operation = next_to_resume();
+    if (!operation) break;
+    next_lane_ = opposite_of(lane_of(*operation));
     leave(operation);
     operation->read().engine_handler->read_resumed(operation);
   }

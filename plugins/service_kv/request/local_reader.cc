@@ -340,7 +340,7 @@ void LocalReader::read_value(Operation* operation) {
   Status status =
       host_->storage()->try_get(replica_->group_number(), operation->payload.view(), &sink);
   if (status.code == StatusCode::would_block) {
-    if (!host_->fetches()->try_acquire()) return wait_for_engine(operation);
+    if (!host_->fetches()->try_acquire(FetchLane::gets)) return wait_for_engine(operation);
     host_->storage()->submit_get(host_->loop(), replica_->group_number(), operation->payload.view(),
                                  operation);
     return;
@@ -350,7 +350,7 @@ void LocalReader::read_value(Operation* operation) {
 }
 
 void LocalReader::value_read(Operation* operation, Status status, ByteView value) noexcept {
-  host_->fetches()->release();
+  host_->fetches()->release(FetchLane::gets);
   if (waits_for_link(operation)) return;
   if (status.ok()) status = OperationValue::take(operation, value, host_);
   respond(operation, status);

@@ -69,7 +69,7 @@ struct ReleaseProgress {
 
 struct KeyspaceReadProgress {
   uint32_t leader = 0;  // result: the node that leads, as far as the serving replica knows
-  bool is_get = false;  // it reads a single key
+  bool is_get = false;  // it reads a single key; set only once it has to wait
 };
 
 // Of a poll while it waits for an event.

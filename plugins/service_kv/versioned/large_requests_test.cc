@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <deque>
 #include <random>
+#include <vector>
 
 #include "testing/keyspace_fixture.h"
 
@@ -70,6 +71,44 @@ TEST_F(LargeRequestTest, CountsFromNearbyKeysAgreeWithTheRememberedOnes) {
   for (const int first : {0, 1, 2, 128, 129, 130, 5000, 4999, 8191, 8192, 8193, 9999, 3}) {
     EXPECT_EQ(count(key_of(first), ops::kNoEnd), static_cast<uint64_t>(kKeys - first)) << first;
   }
+}
+
+TEST_F(LargeRequestTest, GetsAreServedWhileOtherReadsHoldEveryFetchSlot) {
+  start();
+  must(ops::put("key", "value"));
+  ASSERT_EQ(put(2, "plain", "value").code, KvCode::ok);
+  world.run_for(2000);
+
+  FaultyStorage& storage = entry().storage;
+  storage.gets_block = storage.holds_gets = true;
+  const ops::List txn = ops::txn({}, {ops::range("key", "")});
+  KvVersionedRequest request{};
+  request.struct_size = sizeof(request);
+  request.keyspace = view_of(keyspace);
+  request.operations = txn.data();
+  request.operation_count = static_cast<uint32_t>(txn.size());
+  std::deque<KeyspaceResponse> slow_reads(40);
+  std::vector<Ref<KvCaller>> clients;  // one each, because a client has its own window of reads
+  for (KeyspaceResponse& response : slow_reads) {
+    query_interface<KvVersioned>(caller.get())->submit(entry().loop(), &request, &response);
+    clients.push_back(caller);
+    sign_in("");
+  }
+  world.run_for(50);
+  storage.holds_gets = false;
+  const auto is_done = [](const KeyspaceResponse& response) { return response.code.has_value(); };
+
+  // More gets than reserved slots, so that each must return its slot.
+  for (int i = 0; i < 3; ++i) {
+    must(ops::range("key", ""));
+    EXPECT_EQ(last.items, Lines{"key=value"});
+    EXPECT_EQ(get(2, "plain").value, "value");
+  }
+  EXPECT_LT(storage.held_gets.size(), slow_reads.size());
+  EXPECT_TRUE(std::ranges::none_of(slow_reads, is_done));
+
+  for (const auto& held_get : storage.held_gets) held_get();
+  EXPECT_TRUE(world.run_until([&] { return std::ranges::all_of(slow_reads, is_done); }));
 }
 
 TEST_F(LargeRequestTest, ARangeInPartsEndsEarlyAndContinues) {
