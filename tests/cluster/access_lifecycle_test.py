@@ -129,6 +129,7 @@ class Lifecycle(AccessTest):
         self.enable()
         for number in range(200):
             self.cluster.put(f"bulk/{number % 4}", os.urandom(200_000))
+        self.cluster.wait_logs_truncated(16)
         with self.never_open(third):
             third.start()
             self.assert_enforces(third)

@@ -55,6 +55,7 @@ class BankCluster(AccessCluster):
                 self.put(f"filler/%7B{tag}%7D", FILLER)
 
         on_each(shard_tags(SHARDS), overwrite)
+        self.wait_logs_truncated(LOG_BUDGET_MIB)
 
 
 @quick

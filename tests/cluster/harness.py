@@ -483,6 +483,13 @@ class Node(Endpoint):
         except AssertionError as error:
             return str(error)
 
+    def raft_log_bytes(self):
+        with Client(self.metrics_port, host=self.host) as client:
+            metrics = client.request("GET", "/metrics").body.decode()
+        lanes = re.findall(r"(?m)^grey_raft_log_used_bytes{.*} (\S+)$", metrics)
+        assert lanes, f"{self.id} reports no log lane"
+        return sum(map(float, lanes))
+
     def has_started(self):
         """Its log says that it is up, in this life: from then on it ends in order on SIGTERM."""
         with open(self.log_file, "rb") as file:
@@ -567,6 +574,18 @@ class Cluster:
         begin = time.monotonic()
         wait_until(level, limit_s, "replication lag 0 everywhere")
         return time.monotonic() - begin
+
+    def wait_logs_truncated(self, limit_mib):
+        """Until the Raft log of each running node is within `limit_mib`.
+
+        Writing more than the log budget is not enough: truncation follows an engine flush and the leader's next
+        decision on what absent members will replay, and a fast disk finishes the writes before both.
+        """
+        def sizes_mib():
+            return {node.id: node.raft_log_bytes() / (1 << 20) for node in self.running()}
+
+        wait_until(lambda: max(sizes_mib().values()) <= limit_mib, PATIENCE_S,
+                   lambda: f"Raft logs of at most {limit_mib} MiB: {sizes_mib()}", 0.1)
 
     def node_named(self, node_id):
         return next(node for node in self.nodes if node.id == node_id)

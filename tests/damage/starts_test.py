@@ -106,6 +106,7 @@ class StartTest(ClusterTest):
             self.write_keys()
             for tag in shard_tags(2) * 8:
                 self.put(f"filler/{{{tag}}}", b"x" * 500_000)
+        self.cluster.wait_logs_truncated(16)
         self.write_keys()
 
     def readable_keys(self, query=""):

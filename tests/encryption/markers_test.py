@@ -33,6 +33,7 @@ class DataDirectories(EncryptionTest):
             self.cluster.put(key, os.urandom(300_000))
         for key in keys:
             self.cluster.put(key, "")
+        self.cluster.wait_logs_truncated(16)
 
     def exercise(self, encrypted):
         self.encrypted, self.markers = encrypted, Markers()
