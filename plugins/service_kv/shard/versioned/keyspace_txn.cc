@@ -305,10 +305,12 @@ void KeyspaceTxn::write(Slots::iterator slot, uint32_t flags, std::string versio
   slot->second.written = std::move(version);
 }
 
+// The batch holds each key several times, so a slot is freed after its last change.
 void KeyspaceTxn::commit() {
   for (const auto& [slot, superseded] : changed_) {
     writer_->change(std::string_view(slot->first).substr(1), slot->second.stored,
                     superseded ? *superseded : slot->second.current(), superseded.has_value());
+    if (!superseded) slots_.erase(slot);
   }
 }
 
