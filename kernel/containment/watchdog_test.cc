@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <condition_variable>
 #include <future>
+#include <mutex>
 #include <optional>
 
 #include "containment/testing_reports.h"
@@ -20,18 +22,31 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Key;
 
-// Blocks the threads that wait for it, until it is opened or destroyed.
+// Blocks the threads that wait for it, until it is opened or destroyed. It does not use a future,
+// because TSan would then withhold the signal that captures a waiter's stack.
 class Gate {
  public:
   ~Gate() { open(); }
   std::function<void()> waiter() const {
-    return [opened = opened_] { opened.wait(); };
+    return [state = state_] {
+      std::unique_lock lock(state->mutex);
+      state->opened.wait(lock, [&] { return state->is_open; });
+    };
   }
-  void open() { promise_.reset(); }
+  void open() {
+    const std::lock_guard lock(state_->mutex);
+    state_->is_open = true;
+    state_->opened.notify_all();
+  }
 
  private:
-  std::optional<std::promise<void>> promise_{std::in_place};
-  std::shared_future<void> opened_ = promise_->get_future().share();
+  struct State {
+    std::mutex mutex;
+    std::condition_variable opened;
+    bool is_open = false;
+  };
+
+  std::shared_ptr<State> state_ = std::make_shared<State>();
 };
 
 class StallDetectorTest : public ::testing::Test {

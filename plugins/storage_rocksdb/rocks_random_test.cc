@@ -43,6 +43,9 @@ std::string key_of(uint64_t n) {
 
 struct RandomRun {
   explicit RandomRun(uint64_t seed) : random(seed) {
+    // An abandoned table is then deleted at once. On a worker, its deletion could outlive the
+    // engine and remove the next engine's table of the same name.
+    host.fake_workers().full = true;
     host.settings["compression"] = "none";
     host.settings["write_buffer"] = "65536";
     options = rocks::make_options(host.config());
