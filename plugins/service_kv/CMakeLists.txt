@@ -30,6 +30,10 @@ grey_add_plugin(service_kv ENTRY plugin.cc SOURCES ${sources}
   LIBRARIES Boost::json OpenSSL::Crypto grey::backup grey::cipher grey::common grey::credentials
             $<IF:$<TARGET_EXISTS:zstd::libzstd_shared>,zstd::libzstd_shared,zstd::libzstd_static>)
 set_target_properties(service_kv_objects PROPERTIES UNITY_BUILD_MODE GROUP)
+if(GREY_SANITIZE MATCHES undefined AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # Clang 14 cannot compile coroutines with this check: https://github.com/llvm/llvm-project/issues/49689
+  target_compile_options(service_kv_objects PUBLIC -fno-sanitize=function)
+endif()
 
 if(NOT GREY_BUILD_TESTS)
   return()
