@@ -80,7 +80,7 @@ void JsonWriter::write_field(std::string* out) {
   if (field == fields.end()) return;
   const Field* previous = std::exchange(level.previous, &*field);
   *out += !previous ? "{" : previous != &*field && previous->is_repeated ? "]," : ",";
-  if (previous != &*field)
+  if (previous != &*field || !field->is_repeated)
     out->append("\"").append(field->name) += field->is_repeated ? "\":[" : "\":";
   if (field->type != FieldType::message) return append_value(*field, value, out);
   levels_.push_back({field->message, value.bytes});

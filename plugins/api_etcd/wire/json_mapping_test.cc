@@ -67,6 +67,11 @@ TEST(JsonMapping, ConvertsInBothDirections) {
   }
 }
 
+TEST(JsonMapping, ASingularFieldThatOccursTwiceIsStillValidJson) {
+  const std::string twice = R"({"limit":"1","limit":"2"})";
+  EXPECT_EQ(canonical(Message::range_request, twice), twice);
+}
+
 TEST(JsonMapping, AnIntegerMayHaveAFractionAndAnExponent) {
   for (const char* text : {"30", "30.0", "3e1", "3E+1", "300e-1", "0.03e3"}) {
     EXPECT_EQ(varint_from_json(FieldType::int64, text), 30U) << text;
