@@ -55,13 +55,15 @@ CallWindow::Ending ending_of(KvCode code, uint64_t duration_ns) {
 // A valid request. Deletes itself after its response.
 class KeyspaceRequest final : private CallWindow::Call {
  public:
-  KeyspaceRequest(ClientContext* client, KeyspaceCall call, KvVersionedDone* done)
+  KeyspaceRequest(ClientContext* client, std::string root, KeyspaceCall call, KvVersionedDone* done)
       : client_(client),
         alive_(Ref<Object>::share(client->owner)),
+        root_(std::move(root)),
         call_(std::move(call)),
         done_(done),
         head_(keyspace_command_head(call_.command.view())),
         admission_(client, request_kind_of(head_), call_.command.size()) {
+    head_.root = root_;
     admission_.count_for(head_.root);
   }
 
@@ -144,6 +146,7 @@ class KeyspaceRequest final : private CallWindow::Call {
       case KvVersionedVerb::inspect_lease:
         return router->calls()->spawn(inspect_keyspace_lease(router, call_, done));
       default:
+        call_.replaced_command = [this](const Buffer& command) { call_.command = command; };
         return call_keyspace(router, call_, done);
     }
   }
@@ -195,9 +198,10 @@ class KeyspaceRequest final : private CallWindow::Call {
 
   ClientContext* const client_;
   const Ref<Object> alive_;
+  const std::string root_;  // a copy, because the command is replaced
   KeyspaceCall call_;
   KvVersionedDone* const done_;
-  const KeyspaceCommandHead head_;
+  KeyspaceCommandHead head_;
   RequestAdmission admission_;
   CallWindow* window_ = nullptr;
   uint64_t started_ns_ = 0;  // of its wait for the window, and then of its place in it
@@ -277,18 +281,16 @@ void start_keyspace_watch(ClientContext* client, KeyspaceWatch* watch) {
 
 void submit_keyspace_request(ClientContext* client, const KvVersionedRequest& request,
                              KvVersionedDone* done) {
-  const std::string root = keyspace_root(text_of(request.keyspace));
+  std::string root = keyspace_root(text_of(request.keyspace));
   const Refusal refusal = validate_keyspace_request(*client->router(), root, request);
   if (refusal.code != KvCode::ok) {
     return post(client->loop,
                 [refusal, done] { respond_for_keyspace({}, refusal.code, refusal.message, done); });
   }
   const uint64_t deadline_ns = client->deadline_of(request.deadline_ns);
-  auto* admitted = new KeyspaceRequest(
-      client,
-      {encode_client_command(client, root, request), deadline_ns, request.consistency,
-       (request.flags & kKvCreateKeyspace) != 0, client->account},
-      done);
+  KeyspaceCall call{encode_client_command(client, root, request), deadline_ns, request.consistency,
+                    (request.flags & kKvCreateKeyspace) != 0, client->account};
+  auto* admitted = new KeyspaceRequest(client, std::move(root), std::move(call), done);
   const auto serve = [admitted, flags = request.flags] { admitted->serve(flags); };
   if (!client->must_wait(request.consistency == KvConsistency::stale)) return serve();
   client->hold(deadline_ns, serve);

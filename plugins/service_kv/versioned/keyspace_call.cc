@@ -162,6 +162,7 @@ class KeyspaceAttempts {
       call_.limits.has_short_revisions = has_short_revisions(*router_->current_topology()->control);
       call_.command = with_limits(call_.command.view(), call_.limits);
       head_ = keyspace_command_head(call_.command.view());
+      if (call_.replaced_command) call_.replaced_command(call_.command);
     }
     if (!call_.returns_values) return;
     result_bytes = std::min(result_bytes, memory_.max_bytes());

@@ -24,6 +24,9 @@ struct KeyspaceCall {
   bool returns_values = false;                  // a write whose result needs the account's memory
   std::function<void()> found_large = nullptr;  // an attempt has exceeded its allowance
   bool takes_turns = false;                     // if it is a large write; see LargeWriteQueue
+  // Each attempt at a write sends a new copy of the command, with its limits. A caller that keeps
+  // the command for a later call keeps that copy instead, or every write would be held twice.
+  std::function<void(const Buffer&)> replaced_command = nullptr;
 };
 
 // The reply has a message unless its code is `ok`.

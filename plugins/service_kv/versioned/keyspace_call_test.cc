@@ -1,4 +1,6 @@
 // Versioned keyspaces as the SDK interface of whole nodes shows them.
+#include <malloc.h>
+
 #include "testing/keyspace_fixture.h"
 
 namespace grey::kv {
@@ -82,6 +84,23 @@ TEST_F(KeyspaceTest, AWriteOverItsFirstAllowanceIsRepeatedAndAppliedOnce) {
   EXPECT_EQ(must(ops::with(kKvWithItems, ops::put("a", "small"))), revision + 1);
   EXPECT_TRUE(last.items == Lines{"a=" + value});
   EXPECT_EQ(decree.groups[1].committed.size(), entries + 2);
+}
+
+// The heap's size is always 0 under a sanitizer.
+TEST_F(KeyspaceTest, AWaitingWriteIsHeldOnce) {
+  start();
+  must(ops::put("a", "creates the keyspace"));
+  const std::string value(1 << 20, 'v');
+  const KvVersionedOperation put = ops::put("a", value);
+  const KvVersionedRequest request{
+      sizeof(request), 0, view_of(keyspace), &put, 1, KvConsistency::linearizable, 0};
+  KeyspaceResponse response;
+  const struct mallinfo2 before = mallinfo2();
+  query_interface<KvVersioned>(caller.get())->submit(entry().loop(), &request, &response);
+  const struct mallinfo2 after = mallinfo2();
+  EXPECT_LT(after.uordblks + after.hblkhd, before.uordblks + before.hblkhd + value.size() * 3 / 2);
+  ASSERT_TRUE(world.run_until([&response] { return response.code.has_value(); }));
+  EXPECT_EQ(response.code, KvCode::ok);
 }
 
 // A replica of release 0.3.0 would stop at version 2.
