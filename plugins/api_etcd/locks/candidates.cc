@@ -7,10 +7,26 @@
 
 namespace grey::etcd {
 
+namespace {
+
+// Appending to a copy would double its capacity, and calls are charged only for a name's length.
+std::string joined(std::string_view head, std::string_view tail) {
+  std::string text;
+  text.reserve(head.size() + tail.size());
+  text.append(head).append(tail);
+  return text;
+}
+
+}  // namespace
+
+// '0' is the byte after '/'.
+Candidates::Candidates(std::string_view name)
+    : start_(joined(name, "/")), end_(joined(name, "0")) {}
+
 std::string Candidates::key_of(int64_t lease) const {
   std::array<char, 17> digits{};  // with a sign
-  return start_ +
-         std::string(digits.begin(), std::to_chars(digits.begin(), digits.end(), lease, 16).ptr);
+  const char* end = std::to_chars(digits.begin(), digits.end(), lease, 16).ptr;
+  return joined(start_, {digits.data(), end});
 }
 
 KvVersionedOperation Candidates::read_owner(uint32_t flags) const {

@@ -15,8 +15,7 @@ namespace grey::etcd {
 // The operations borrow its bytes.
 class Candidates {
  public:
-  explicit Candidates(std::string_view name = {})
-      : start_(std::string(name) + '/'), end_(std::string(name) + static_cast<char>('/' + 1)) {}
+  explicit Candidates(std::string_view name = {});
 
   std::string_view name() const { return std::string_view(start_).substr(0, start_.size() - 1); }
   const std::string& start() const { return start_; }

@@ -1,3 +1,4 @@
+#include "locks/candidates.h"
 #include "testing/session_fixture.h"
 
 namespace grey::etcd {
@@ -43,6 +44,16 @@ class LockCallsTest : public SessionFixture {
            operations[1].field == KvVersionedField::mod_revision;
   }
 };
+
+TEST(CandidatesTest, TheCopiesOfALongNameHaveNoSpareCapacity) {
+  const std::string name(30'000, 'n');
+  const Candidates candidates(name);
+  EXPECT_EQ(candidates.start(), name + "/");
+  EXPECT_EQ(candidates.end(), name + "0");
+  EXPECT_LT(candidates.start().capacity(), name.size() + 100);
+  EXPECT_LT(candidates.end().capacity(), name.size() + 100);
+  EXPECT_LT(candidates.key_of(7).capacity(), name.size() + 100);
+}
 
 TEST_F(LockCallsTest, AFreeLockTakesOneRequest) {
   Http2Call& call = grpc.call(kLock, kLockOfA);
