@@ -168,6 +168,7 @@ class DataExchange(ClusterTest):
         third.kill()
         with Writes(first, self.allowed, f"{stage} before") as missed:
             missed.wait_for_more(LOG_MIB + 4)
+        self.cluster.wait_logs_truncated(LOG_MIB)
         third.start()
         wait_until(lambda: installed_snapshots(third) >= SHARDS, LIMIT_S, "snapshots", 0.1)
         self.cluster.wait_caught_up(LIMIT_S)
