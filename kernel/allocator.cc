@@ -6,7 +6,10 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <chrono>
+#include <fstream>
 #include <memory>
+#include <mutex>
 #include <new>
 
 namespace greyd {
@@ -15,11 +18,65 @@ namespace {
 constexpr int64_t kAmpleMemoryBytes = 1 << 30;
 constexpr size_t kLargeBlockBytes = 1 << 20;
 constexpr size_t kHugePageBytes = 2 << 20;
+// A block of this size signals a burst that may end before the next periodic release.
+constexpr size_t kBurstBlockBytes = 16 << 20;
 constexpr int kKeepPagesMs = 1000;
 constexpr uint64_t kScarceMemoryReleaseNs = 1'000'000'000;
 constexpr uint64_t kAmpleMemoryReleaseNs = 30'000'000'000;
 
 std::atomic<bool> purges_large_blocks{false};
+
+// How long mimalloc keeps a free page, in milliseconds.
+#if MI_MALLOC_VERSION >= 212
+constexpr mi_option_t kPageDelayOption = mi_option_purge_delay;
+#elif MI_MALLOC_VERSION >= 200
+constexpr mi_option_t kPageDelayOption = mi_option_decommit_delay;
+#else
+constexpr mi_option_t kPageDelayOption = mi_option_reset_delay;
+#endif
+
+// Resident memory without mapped files, or 0 if it is unknown.
+int64_t anonymous_bytes() {
+  int64_t mapped = 0;
+  int64_t resident = 0;
+  int64_t file_backed = 0;
+  std::ifstream statm("/proc/self/statm");
+  if (!(statm >> mapped >> resident >> file_backed)) return 0;
+  return (resident - file_backed) * ::getpagesize();
+}
+
+// Frees pages without delay while the process exceeds its budget, and for a while afterwards.
+//
+// Mimalloc 2.0 returns a delayed page only when it next uses the page's segment, so most of a burst
+// stays resident, even after mi_collect(). Never delaying would make gets of 200 kB three times
+// slower.
+class PressureRelief {
+ public:
+  void start(int64_t budget_bytes) {
+    const std::lock_guard lock(mutex_);
+    budget_bytes_ = budget_bytes;
+    usual_delay_ms_ = mi_option_get(kPageDelayOption);
+  }
+
+  // Any thread.
+  void update() {
+    const std::unique_lock lock(mutex_, std::try_to_lock);
+    if (!lock.owns_lock()) return;
+    const auto now = std::chrono::steady_clock::now();
+    if (anonymous_bytes() > budget_bytes_) active_until_ = now + kTimeAfterPressure;
+    mi_option_set(kPageDelayOption, now < active_until_ ? 0 : usual_delay_ms_);
+  }
+
+ private:
+  static constexpr std::chrono::seconds kTimeAfterPressure{3};
+
+  std::mutex mutex_;
+  int64_t budget_bytes_ = 0;
+  int64_t usual_delay_ms_ = 0;
+  std::chrono::steady_clock::time_point active_until_;
+};
+
+constinit PressureRelief pressure_relief;
 
 // A freed block stays in the heap of the thread that allocated it, and resident, until that thread
 // allocates again. Each worker and engine thread would keep the memory of its largest burst.
@@ -37,6 +94,7 @@ void* allocate_block(size_t bytes) {
   if (bytes < kHugePageBytes || !purges_large_blocks.load(std::memory_order_relaxed)) {
     return mi_new(bytes);
   }
+  if (bytes >= kBurstBlockBytes) pressure_relief.update();
   void* block = mi_new_aligned(bytes, kHugePageBytes);
   ::madvise(block, bytes - bytes % kHugePageBytes, MADV_HUGEPAGE);
   return block;
@@ -48,6 +106,7 @@ void free_block(void* block) {
 }
 
 void release_free_pages() {
+  if (purges_large_blocks.load(std::memory_order_relaxed)) pressure_relief.update();
   mi_collect(true);
 }
 
@@ -56,13 +115,10 @@ void release_free_pages() {
 // Keeping freed pages saves the next large buffer its page faults. A node with little memory cannot
 // afford that, because a second of large values is 100 MiB.
 MemoryRelease configure_allocator(int64_t memory_bytes) {
+  pressure_relief.start(memory_bytes);
   purges_large_blocks = memory_bytes < kAmpleMemoryBytes;
   if (purges_large_blocks) return {release_free_pages, kScarceMemoryReleaseNs};
-#if MI_MALLOC_VERSION >= 212
-  mi_option_set_default(mi_option_purge_delay, kKeepPagesMs);
-#elif MI_MALLOC_VERSION >= 200
-  mi_option_set_default(mi_option_decommit_delay, kKeepPagesMs);
-#endif
+  mi_option_set_default(kPageDelayOption, kKeepPagesMs);
   return {release_free_pages, kAmpleMemoryReleaseNs};
 }
 
