@@ -1,12 +1,15 @@
 #include "rocks_engine.h"
 
+#include <rocksdb/cache.h>
 #include <rocksdb/perf_level.h>
+#include <rocksdb/table.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <memory>
+#include <mutex>
 #include <numeric>
 #include <shared_mutex>
 #include <vector>
@@ -249,6 +252,20 @@ size_t encoded_bytes(const WriteBatch& batch) {
                          });
 }
 
+// RocksDB holds a batch twice, as a WriteBatch and in a memtable. On a small node, a huge one needs
+// the memory of the block cache, which then refills on demand.
+void make_room_for_batch(const rocksdb::Options& options, size_t batch_bytes) {
+  constexpr size_t kHugeBatchBytes = 32 << 20;
+  if (batch_bytes < kHugeBatchBytes) return;
+  const auto* table = options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
+  if (!table || !table->block_cache) return;
+  static std::mutex resizing;
+  const std::lock_guard lock(resizing);
+  const size_t capacity = table->block_cache->GetCapacity();
+  table->block_cache->SetCapacity(capacity - std::min(capacity, 2 * batch_bytes));
+  table->block_cache->SetCapacity(capacity);
+}
+
 }  // namespace
 
 Status RocksEngine::write_now(const WriteBatch& batch, bool may_wait) {
@@ -258,7 +275,9 @@ Status RocksEngine::write_now(const WriteBatch& batch, bool may_wait) {
   if (!fits(kLimits, batch)) return too_large();
   // RocksDB would count each key comparison in thread-local storage. Scans turn that on again.
   rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
-  rocksdb::WriteBatch ops(encoded_bytes(batch));  // growing it would copy large values
+  const size_t batch_bytes = encoded_bytes(batch);
+  make_room_for_batch(options(), batch_bytes);
+  rocksdb::WriteBatch ops(batch_bytes);  // growing it would copy large values
   std::string key = data_prefix(batch.partition, entry.position.generation);
   std::string end;
   for (const WriteOp* next : in_order_of_keys(batch)) {

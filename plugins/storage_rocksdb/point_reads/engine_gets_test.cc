@@ -102,6 +102,34 @@ class PointReads : public testing::Test {
   uint64_t index_ = 0;
 };
 
+TEST_F(PointReads, AHugeBatchEmptiesASmallBlockCacheWhichThenRefills) {
+  host_.settings["block_cache"] = std::to_string(16 << 20);
+  fill();
+  const auto& factory = engine_.options().table_factory;
+  const auto& cache = factory->GetOptions<rocksdb::BlockBasedTableOptions>()->block_cache;
+  const auto read_all = [this] {
+    Result ignored;
+    for (int number = 0; number < kKeys; number += 2) {
+      ASSERT_TRUE(engine_.get(0, view_of(key_of(number)), false, &ignored).ok());
+    }
+  };
+  read_all();
+  const size_t filled_bytes = cache->GetUsage();
+
+  const std::string value(8 << 20, 'v');
+  write(WriteKind::put, "large", value);
+  EXPECT_GE(cache->GetUsage(), filled_bytes);
+  std::vector<WriteOp> ops;
+  for (const char* key : {"a", "b", "c", "d"}) {
+    ops.push_back({WriteKind::put, 0, view_of(key), view_of(value)});
+  }
+  ASSERT_TRUE(engine_.write({sizeof(WriteBatch), 0, ++index_, 1, ops.data(), 4, 0}, true).ok());
+  EXPECT_LT(cache->GetUsage(), filled_bytes / 2);
+
+  read_all();
+  EXPECT_GT(cache->GetUsage(), filled_bytes / 2);
+}
+
 class PointReadsWithCompression : public PointReads,
                                   public testing::WithParamInterface<const char*> {};
 
