@@ -1,6 +1,7 @@
-// Orders the keyspace writes of one event loop that have exceeded their first allowance.
+// Orders the keyspace writes of one event loop that have a large command, or have exceeded their
+// first allowance.
 //
-// Such a write needs several attempts, each with a larger allowance. If every attempt joined the
+// Such a write may need several attempts, each with a larger allowance. If every attempt joined the
 // end of a queue, a burst of these writes would advance together, and all would miss their
 // deadlines. Here a write keeps its place for all its attempts, so the oldest ones finish first.
 //

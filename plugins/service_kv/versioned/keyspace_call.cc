@@ -70,24 +70,20 @@ class KeyspaceAttempts {
     allowance_bytes_ = is_read() ? memory_.first_allowance(1) : UINT64_MAX;
   }
 
-  // False: its turn has not come in time.
+  // A burst of large commands would keep the log from syncing for longer than an election timeout.
+  bool has_large_command() const {
+    constexpr uint64_t kLargeCommandBytes = 256 << 10;
+    return head_.writes && call_.takes_turns && bytes_ >= kLargeCommandBytes;
+  }
+
+  // Instead of prepare(). False, here and below: its turn has not come in time.
+  Async<bool> prepare_large_command() { return prepare_in_turn(bytes_, expected_result_bytes()); }
+
   Async<bool> prepare_larger_write(uint64_t bytes) {
     GREY_MARK("keyspace: a write is repeated with a larger allowance");
     call_.limits.allowance_bytes = static_cast<uint32_t>(bytes);
     if (call_.found_large) call_.found_large();
-    if (call_.takes_turns && !place_) place_.emplace(router_->large_writes(), root());
-    if (place_ && needs_turn(bytes)) {
-      memory_.trim(0);  // older writes may need this memory
-      const uint64_t limit_ns =
-          large_write_wait_limit_ns(router_->calls()->now_ns(), call_.deadline_ns);
-      const bool has_turn = co_await place_->take_turn(std::min(bytes, kMaxEntryBytes), limit_ns);
-      if (!has_turn) co_return false;
-    }
-    prepare_write(bytes);
-    // A client that does not read its responses must not delay the others.
-    const bool is_blocked = missing_bytes_ && call_.account && call_.account->is_paused() != 0;
-    if (place_ && is_blocked) place_->step_aside();
-    co_return true;
+    return prepare_in_turn(needs_turn(bytes) ? bytes : 0, bytes);
   }
 
   void prepare_larger_read(uint64_t bytes) {
@@ -137,6 +133,24 @@ class KeyspaceAttempts {
   }
 
  private:
+  // With `turn_bytes` 0, it takes a place in the queue, but does not wait.
+  Async<bool> prepare_in_turn(uint64_t turn_bytes, uint64_t result_bytes) {
+    if (call_.takes_turns && !place_) place_.emplace(router_->large_writes(), root());
+    if (place_ && turn_bytes != 0) {
+      memory_.trim(0);  // older writes may need this memory
+      const uint64_t limit_ns =
+          large_write_wait_limit_ns(router_->calls()->now_ns(), call_.deadline_ns);
+      const bool has_turn =
+          co_await place_->take_turn(std::min(turn_bytes, kMaxEntryBytes), limit_ns);
+      if (!has_turn) co_return false;
+    }
+    prepare_write(result_bytes);
+    // A client that does not read its responses must not delay the others.
+    const bool is_blocked = missing_bytes_ && call_.account && call_.account->is_paused() != 0;
+    if (place_ && is_blocked) place_->step_aside();
+    co_return true;
+  }
+
   // An attempt at a range reads a whole page, however small its allowance is. A revocation scans
   // as many keys as its allowance permits.
   bool needs_turn(uint64_t allowance_bytes) const {
@@ -186,6 +200,10 @@ Async<> run_keyspace_call(Router* router, KeyspaceCall call, KeyspaceDone done) 
   const auto fail = [&done](KvCode code, const char* message) {
     done({code, *message != '\0' ? message : usual_message(code)});
   };
+  const auto fail_without_turn = [&fail, router] {
+    router->calls()->stopping() ? fail(KvCode::starting, "")
+                                : fail(KvCode::busy, kTooManyLargeWrites);
+  };
   KeyspaceAttempts attempts(router, &call);
   if (attempts.level() < kKeyspaceLevel) {
     const Refusal refusal =
@@ -196,7 +214,12 @@ Async<> run_keyspace_call(Router* router, KeyspaceCall call, KeyspaceDone done) 
     }
   }
 
-  attempts.prepare();
+  if (attempts.has_large_command()) {
+    const bool has_turn = co_await attempts.prepare_large_command();
+    if (!has_turn) co_return fail_without_turn();
+  } else {
+    attempts.prepare();
+  }
   while (true) {
     if (const std::optional<uint64_t> bytes = attempts.take_missing_bytes()) {
       const bool is_granted = co_await attempts.reserve(*bytes);
@@ -206,8 +229,7 @@ Async<> run_keyspace_call(Router* router, KeyspaceCall call, KeyspaceDone done) 
     if (sent->code == kOverAllowance && sent->is_write()) {
       const bool has_turn = co_await attempts.prepare_larger_write(sent->wanted_allowance);
       if (has_turn) continue;
-      if (router->calls()->stopping()) co_return fail(KvCode::starting, "");
-      co_return fail(KvCode::busy, kTooManyLargeWrites);
+      co_return fail_without_turn();
     }
     if (sent->code == kResultWithheld) {
       attempts.prepare_larger_read(sent->read().withheld_bytes);

@@ -103,6 +103,30 @@ TEST_F(KeyspaceTest, AWaitingWriteIsHeldOnce) {
   EXPECT_EQ(response.code, KvCode::ok);
 }
 
+TEST_F(KeyspaceTest, ABurstOfLargeCommandsEntersTheLogInTurns) {
+  constexpr size_t kClients = 40;
+  start();
+  must(ops::put("a", "creates the keyspace"));
+  const std::string value(1 << 20, 'v');
+  const KvVersionedOperation put = ops::put("a", value);
+  const KvVersionedRequest request{
+      sizeof(request), 0, view_of(keyspace), &put, 1, KvConsistency::linearizable, 0};
+  const size_t entries = decree.groups[1].committed.size();
+  std::vector<Ref<KvCaller>> callers;
+  std::vector<KeyspaceResponse> responses(kClients);
+  for (KeyspaceResponse& response : responses) {
+    sign_in("");
+    callers.push_back(caller);
+    query_interface<KvVersioned>(caller.get())->submit(entry().loop(), &request, &response);
+  }
+  ASSERT_TRUE(world.run_until([&] { return responses.front().code.has_value(); }));
+  EXPECT_LT(decree.groups[1].committed.size() - entries, kClients / 2);
+  for (const KeyspaceResponse& response : responses) {
+    ASSERT_TRUE(world.run_until([&response] { return response.code.has_value(); }));
+    EXPECT_EQ(response.code, KvCode::ok);
+  }
+}
+
 // A replica of release 0.3.0 would stop at version 2.
 TEST_F(KeyspaceTest, BelowLevel5TheLogHasOnlyVersion1) {
   settings["keyspace_history"] = "1024";
