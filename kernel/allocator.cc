@@ -60,6 +60,8 @@ class PressureRelief {
 
   // Any thread.
   void update() {
+    // Later versions skip the purge in mi_collect() while the delay is 0.
+    if (MI_MALLOC_VERSION >= 212) return;
     const std::unique_lock lock(mutex_, std::try_to_lock);
     if (!lock.owns_lock()) return;
     const auto now = std::chrono::steady_clock::now();
