@@ -1,13 +1,14 @@
-// Orders the keyspace writes of one event loop that have a large command, or have exceeded their
-// first allowance.
+// Orders the keyspace writes of one event loop that have exceeded their first allowance.
 //
-// Such a write may need several attempts, each with a larger allowance. If every attempt joined the
+// Such a write needs several attempts, each with a larger allowance. If every attempt joined the
 // end of a queue, a burst of these writes would advance together, and all would miss their
 // deadlines. Here a write keeps its place for all its attempts, so the oldest ones finish first.
 //
 // Each keyspace has its own queue. The allowances of its attempts in flight stay within a limit,
 // except that one attempt of any size fits. The oldest active write never waits, because a younger
 // one of its connection may have a turn and be waiting for the oldest one's memory.
+//
+// A second instance paces the first attempts of large commands, by their size.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_QUEUE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_QUEUE_H_
 

@@ -113,6 +113,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   uint64_t exact_now_ns() const { return shared_->host->clock()->monotonic_ns(); }
   ListingQueue* listings() { return &listings_; }
   LargeWriteQueue* large_writes() { return &large_writes_; }
+  LargeWriteQueue* large_commands() { return &large_commands_; }
   // How many groups here have operations that are not answered, of whomever, and how many nodes'
   // answers wait for their link.
   uint64_t in_hand() const;
@@ -254,6 +255,8 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   TxnResolver resolver_{&calls_};
   LeaseCalls lease_calls_{&calls_};
   LargeWriteQueue large_writes_{&calls_, [this] { return shared_->rewrites.limit(); }};
+  LargeWriteQueue large_commands_{
+      &calls_, [this] { return shared_->rewrites.limit() / shared_->host->loop_count(); }};
   std::map<uint64_t, std::string> undecided_messages_;  // by group
 
   uint32_t routes_stopping_ = 0;

@@ -70,20 +70,24 @@ class KeyspaceAttempts {
     allowance_bytes_ = is_read() ? memory_.first_allowance(1) : UINT64_MAX;
   }
 
-  // A burst of large commands would keep the log from syncing for longer than an election timeout.
-  bool has_large_command() const {
-    constexpr uint64_t kLargeCommandBytes = 256 << 10;
-    return head_.writes && call_.takes_turns && bytes_ >= kLargeCommandBytes;
-  }
-
-  // Instead of prepare(). False, here and below: its turn has not come in time.
-  Async<bool> prepare_large_command() { return prepare_in_turn(bytes_, expected_result_bytes()); }
-
+  // False: its turn has not come in time.
   Async<bool> prepare_larger_write(uint64_t bytes) {
     GREY_MARK("keyspace: a write is repeated with a larger allowance");
     call_.limits.allowance_bytes = static_cast<uint32_t>(bytes);
     if (call_.found_large) call_.found_large();
-    return prepare_in_turn(needs_turn(bytes) ? bytes : 0, bytes);
+    if (call_.takes_turns && !place_) place_.emplace(router_->large_writes(), root());
+    if (place_ && needs_turn(bytes)) {
+      memory_.trim(0);  // older writes may need this memory
+      const uint64_t limit_ns =
+          large_write_wait_limit_ns(router_->calls()->now_ns(), call_.deadline_ns);
+      const bool has_turn = co_await place_->take_turn(std::min(bytes, kMaxEntryBytes), limit_ns);
+      if (!has_turn) co_return false;
+    }
+    prepare_write(bytes);
+    // A client that does not read its responses must not delay the others.
+    const bool is_blocked = missing_bytes_ && call_.account && call_.account->is_paused() != 0;
+    if (place_ && is_blocked) place_->step_aside();
+    co_return true;
   }
 
   void prepare_larger_read(uint64_t bytes) {
@@ -101,6 +105,22 @@ class KeyspaceAttempts {
     memory_.reserve(bytes, &call_.deadline_ns, granted.callback());
     co_return co_await granted;
   }
+
+  // A burst of these would keep the leader's log from syncing for longer than an election timeout.
+  // Repeated attempts are already paced by their allowance.
+  bool is_first_attempt_of_large_command() const {
+    constexpr uint64_t kLargeCommandBytes = 1 << 20;
+    return head_.writes && call_.takes_turns && !place_ && bytes_ >= kLargeCommandBytes;
+  }
+
+  // The result's memory must be reserved already, so that no turn ever waits for memory. The turn
+  // lasts until end_command_turn(). False: it has not come in time.
+  Async<bool> take_command_turn() {
+    command_place_.emplace(router_->large_commands(), root());
+    return command_place_->take_turn(
+        bytes_, large_write_wait_limit_ns(router_->calls()->now_ns(), call_.deadline_ns));
+  }
+  void end_command_turn() { command_place_.reset(); }
 
   Async<ShardReply> send() {
     const ByteView key = view_of(head_.root);
@@ -133,24 +153,6 @@ class KeyspaceAttempts {
   }
 
  private:
-  // With `turn_bytes` 0, it takes a place in the queue, but does not wait.
-  Async<bool> prepare_in_turn(uint64_t turn_bytes, uint64_t result_bytes) {
-    if (call_.takes_turns && !place_) place_.emplace(router_->large_writes(), root());
-    if (place_ && turn_bytes != 0) {
-      memory_.trim(0);  // older writes may need this memory
-      const uint64_t limit_ns =
-          large_write_wait_limit_ns(router_->calls()->now_ns(), call_.deadline_ns);
-      const bool has_turn =
-          co_await place_->take_turn(std::min(turn_bytes, kMaxEntryBytes), limit_ns);
-      if (!has_turn) co_return false;
-    }
-    prepare_write(result_bytes);
-    // A client that does not read its responses must not delay the others.
-    const bool is_blocked = missing_bytes_ && call_.account && call_.account->is_paused() != 0;
-    if (place_ && is_blocked) place_->step_aside();
-    co_return true;
-  }
-
   // An attempt at a range reads a whole page, however small its allowance is. A revocation scans
   // as many keys as its allowance permits.
   bool needs_turn(uint64_t allowance_bytes) const {
@@ -189,6 +191,7 @@ class KeyspaceAttempts {
   const OperationKind kind_;
   const uint64_t bytes_;
   std::optional<LargeWriteQueue::Place> place_;
+  std::optional<LargeWriteQueue::Place> command_place_;
   ResultMemory memory_;
   uint64_t allowance_bytes_ = UINT64_MAX;
   std::optional<uint64_t> missing_bytes_;
@@ -214,18 +217,18 @@ Async<> run_keyspace_call(Router* router, KeyspaceCall call, KeyspaceDone done) 
     }
   }
 
-  if (attempts.has_large_command()) {
-    const bool has_turn = co_await attempts.prepare_large_command();
-    if (!has_turn) co_return fail_without_turn();
-  } else {
-    attempts.prepare();
-  }
+  attempts.prepare();
   while (true) {
     if (const std::optional<uint64_t> bytes = attempts.take_missing_bytes()) {
       const bool is_granted = co_await attempts.reserve(*bytes);
       if (!is_granted) co_return fail(KvCode::busy, kNoResultMemory);
     }
+    if (attempts.is_first_attempt_of_large_command()) {
+      const bool has_turn = co_await attempts.take_command_turn();
+      if (!has_turn) co_return fail_without_turn();
+    }
     const ShardReply sent = co_await attempts.send();
+    attempts.end_command_turn();
     if (sent->code == kOverAllowance && sent->is_write()) {
       const bool has_turn = co_await attempts.prepare_larger_write(sent->wanted_allowance);
       if (has_turn) continue;
