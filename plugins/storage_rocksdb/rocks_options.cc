@@ -85,7 +85,7 @@ rocksdb::BlockBasedTableOptions table_options(ConfigView* config) {
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
   table.partition_filters = true;
   table.index_block_restart_interval = 8;  // all keys of a shard share a prefix
-  table.block_size = 4 << 10;
+  table.block_size = kBlockBytes;
   table.format_version = kTableFormatVersion;
   table.checksum = rocksdb::kXXH3;  // BlockMask computes it
   const int64_t bits = config->integer("bloom_bits", 10);
@@ -139,7 +139,8 @@ rocksdb::Options make_options(ConfigView* config) {
   // Most gets of a large database miss the memtables, whose search takes dozens of comparisons.
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = 0.02;
-  options.sst_partitioner_factory = make_partitioner_factory();
+  options.sst_partitioner_factory =
+      make_partitioner_factory(memory_share(config, {64, 4 << 20, 64 << 20}));
   // Tables go to the disk in small pieces: a sync of the consensus log waits for the piece it meets
   // (p99 beside a writer of 65 MiB/s: 0.6 ms, with pieces of 1 MiB 1.2 to 2.8 ms).
   // Each waits for the one before, or many would stand in the disk's queue.

@@ -25,16 +25,21 @@ bool same_part(const rocksdb::Slice& a, const rocksdb::Slice& b) {
 
 class Partitioner final : public rocksdb::SstPartitioner {
  public:
-  explicit Partitioner(uint64_t worth_ending) : worth_ending_(worth_ending) {}
+  Partitioner(uint64_t worth_ending, uint64_t max_index_bytes)
+      : worth_ending_(worth_ending), max_index_bytes_(max_index_bytes) {}
 
   const char* Name() const override { return "grey.partition"; }
 
   rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
     const rocksdb::Slice& last = *request.prev_user_key;
     const rocksdb::Slice& next = *request.current_user_key;
+    // Each key of a block's size has an index entry, which extends past the shared prefix.
+    if (last.size() >= kBlockBytes) index_bytes_ += last.difference_offset(next);
+    const bool is_index_full = index_bytes_ >= max_index_bytes_ && last != next;
     // What is not data stands before and behind all data, so that a table with both spans it.
-    const bool ends = !same_tag(last, next) ||
+    const bool ends = is_index_full || !same_tag(last, next) ||
                       (!same_part(last, next) && request.current_output_file_size >= worth_ending_);
+    if (ends) index_bytes_ = 0;
     return ends ? rocksdb::kRequired : rocksdb::kNotRequired;
   }
 
@@ -44,22 +49,29 @@ class Partitioner final : public rocksdb::SstPartitioner {
 
  private:
   const uint64_t worth_ending_;  // bytes of a table before it ends with a partition
+  const uint64_t max_index_bytes_;
+  uint64_t index_bytes_ = 0;  // of long keys, since this object last ended a table
 };
 
 class Factory final : public rocksdb::SstPartitionerFactory {
  public:
+  explicit Factory(uint64_t max_index_bytes) : max_index_bytes_(max_index_bytes) {}
+
   const char* Name() const override { return "grey.partitions"; }
   std::unique_ptr<rocksdb::SstPartitioner> CreatePartitioner(
       const rocksdb::SstPartitioner::Context& context) const override {
-    return std::make_unique<Partitioner>(context.output_level == kLowestLevel ? kLowestWorthBytes
-                                                                              : kWorthBytes);
+    return std::make_unique<Partitioner>(
+        context.output_level == kLowestLevel ? kLowestWorthBytes : kWorthBytes, max_index_bytes_);
   }
+
+ private:
+  const uint64_t max_index_bytes_;
 };
 
 }  // namespace
 
-std::shared_ptr<rocksdb::SstPartitionerFactory> make_partitioner_factory() {
-  return std::make_shared<Factory>();
+std::shared_ptr<rocksdb::SstPartitionerFactory> make_partitioner_factory(uint64_t max_index_bytes) {
+  return std::make_shared<Factory>(max_index_bytes);
 }
 
 }  // namespace grey::rocks

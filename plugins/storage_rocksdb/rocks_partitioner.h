@@ -4,15 +4,22 @@
 
 #include <rocksdb/sst_partitioner.h>
 
+#include <cstdint>
 #include <memory>
 
 namespace grey::rocks {
+
+inline constexpr uint64_t kBlockBytes = 4 << 10;  // of a table's data blocks
 
 // A table that spans two partitions stands in the way of an import between them: the imported table
 // then does not fit into its level, and is compacted on its way down. So tables end with their
 // partition and generation, if they are not small: from 1 MiB on in the lowest level, from 4 in
 // others.
-std::shared_ptr<rocksdb::SstPartitionerFactory> make_partitioner_factory();
+//
+// A table also ends once its long keys have added `max_index_bytes` to its index. RocksDB holds
+// that about eight times until the table is finished, and the size limit of a table does not bound
+// it, because keys that share a long prefix compress well.
+std::shared_ptr<rocksdb::SstPartitionerFactory> make_partitioner_factory(uint64_t max_index_bytes);
 
 }  // namespace grey::rocks
 

@@ -67,5 +67,24 @@ TEST_F(PartitionerTest, TablesThatAreWorthItEndWithTheirPartition) {
   for (const rocksdb::LiveFileMetaData& file : files) EXPECT_FALSE(spans(file)) << file.name;
 }
 
+// The fake host counts as having 1 GiB, which allows an index of 16 MiB.
+TEST_F(PartitionerTest, OnlyLongSharedPrefixesEndATableEarly) {
+  const std::string filler(30'000, 'k');
+  for (const uint32_t partition : {1U, 2U}) {
+    PartitionState state = {};
+    ASSERT_TRUE(engine_.open_partition(partition, &state).ok());
+    for (int i = 0; i < 700; ++i) {
+      const std::string number = std::to_string(1'000'000 + 2 * i);
+      const std::string key = partition == 1 ? number + filler : filler + number;
+      const WriteOp op = {WriteKind::put, 0, view_of(key), view_of("v")};
+      ASSERT_TRUE(
+          engine_.write({sizeof(WriteBatch), partition, ++index_, 1, &op, 1, 0}, true).ok());
+    }
+  }
+  std::vector<uint64_t> keys;
+  for (const rocksdb::LiveFileMetaData& file : compacted()) keys.push_back(file.num_entries);
+  EXPECT_EQ(keys, (std::vector<uint64_t>{700, 559, 141}));
+}
+
 }  // namespace
 }  // namespace grey::testkit
