@@ -1,5 +1,6 @@
 #include "locks/candidates.h"
 #include "testing/session_fixture.h"
+#include "wire/protobuf.h"
 
 namespace grey::etcd {
 namespace {
