@@ -6,6 +6,7 @@
 
 #include "rocks_merge_choice.h"
 #include "rocks_options.h"
+#include "rocks_partitioner.h"
 #include "rocks_table_rewriter.h"
 
 namespace grey::rocks {
@@ -57,10 +58,10 @@ std::vector<std::string> longest_small_run(const std::vector<rocksdb::SstFileMet
   uint64_t bytes = 0;
   const rocksdb::SstFileMetaData* previous = nullptr;
   for (const rocksdb::SstFileMetaData& table : level) {
-    // Tables of different partitions would be split again.
-    const bool follows =
-        previous && previous->smallestkey.compare(0, kDataPrefixBytes, table.largestkey, 0,
-                                                  kDataPrefixBytes) == 0;
+    // Tables of different partitions would be split again, and so may those that end at a long key.
+    const bool follows = previous && previous->largestkey.size() < kLongKeyBytes &&
+                         previous->smallestkey.compare(0, kDataPrefixBytes, table.largestkey, 0,
+                                                       kDataPrefixBytes) == 0;
     if (!follows || bytes + table.size > max_bytes) {
       run.clear();
       bytes = 0;

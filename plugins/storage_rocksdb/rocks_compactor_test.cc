@@ -10,6 +10,7 @@
 #include "grey/testkit/fake_host.h"
 #include "rocks_footer.h"
 #include "rocks_options.h"
+#include "rocks_partitioner.h"
 #include "rocks_scan.h"
 #include "testing_page_cache.h"
 
@@ -228,6 +229,29 @@ TEST_F(CompactorTest, SmallTablesAreMergedWhenThereAreTooMany) {
   compactor_->start(kCacheBytes);
   EXPECT_TRUE(eventually([&] { return table_count() <= 2; }));
   for (int number = 0; number < 40'000; number += 97) bytes_read_by_a_get(number);
+}
+
+TEST_F(CompactorTest, TablesOfLongKeysDoNotKeepOthersFromBeingMerged) {
+  rocksdb::Options options = usual_options();
+  options.max_open_files = 64;
+  options.sst_partitioner_factory = make_partitioner_factory(16 << 10);
+  options.target_file_size_base = 8 << 10;
+  open(options);
+  write(WriteKind::put, 0, 40'000);
+  PartitionState state{};
+  ASSERT_TRUE(engine_->open_partition(1, &state).ok());
+  for (int number = 0; number < 400; ++number) {
+    const std::string key = std::string(5000, 'k') + key_of(number);
+    const WriteOp op{WriteKind::put, 0, view_of(key), view_of("v")};
+    ASSERT_TRUE(engine_->write({sizeof(WriteBatch), 1, ++index_, 1, &op, 1, 0}, true).ok());
+  }
+  compact_all();
+  const size_t tables = table_count();
+  ASSERT_GT(tables, 116U);
+  options.target_file_size_base = 64 << 20;
+  open(options);
+  compactor_->start(kCacheBytes);
+  EXPECT_TRUE(eventually([&] { return table_count() <= tables - 15; }));
 }
 
 TEST(TombstoneTrackerTest, RangesAreTakenOnceTheyPayForTheirTables) {

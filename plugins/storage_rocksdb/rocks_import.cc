@@ -74,13 +74,17 @@ Status RocksImport::add(const ScanItem* items, uint32_t count, ByteView progress
   if (!status.ok()) return status;
   status = put(items, count);
   record_.progress = string_of(progress);
-  if (status.ok() && table_ && table_->size() >= engine_->options().target_file_size_base) {
-    status = ingest();
-  }
+  if (status.ok() && is_table_full()) status = ingest();
   if (status.ok()) return status;
   failed_ = true;
   // `busy` would promise that the same add may be tried again.
   return status.code == StatusCode::busy ? make_status(StatusCode::failed, status.text) : status;
+}
+
+bool RocksImport::is_table_full() {
+  constexpr uint64_t kMaxIndexBytes = 4 << 20;
+  return table_ && (table_->size() >= engine_->options().target_file_size_base ||
+                    table_->index_bytes() >= kMaxIndexBytes);
 }
 
 // A refusal spoils nothing: the same add may be tried again.

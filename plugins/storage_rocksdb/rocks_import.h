@@ -32,6 +32,7 @@ class RocksImport final : public Implements<StorageImport> {
   Status clear_once();
   Status find_room(const ScanItem* items, uint32_t count);
   Status put(const ScanItem* items, uint32_t count);
+  bool is_table_full();
   Status ingest();
   Status verify();
 

@@ -85,7 +85,7 @@ rocksdb::BlockBasedTableOptions table_options(ConfigView* config) {
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
   table.partition_filters = true;
   table.index_block_restart_interval = 8;  // all keys of a shard share a prefix
-  table.block_size = kBlockBytes;
+  table.block_size = 4 << 10;
   table.format_version = kTableFormatVersion;
   table.checksum = rocksdb::kXXH3;  // BlockMask computes it
   const int64_t bits = config->integer("bloom_bits", 10);

@@ -33,8 +33,8 @@ class Partitioner final : public rocksdb::SstPartitioner {
   rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
     const rocksdb::Slice& last = *request.prev_user_key;
     const rocksdb::Slice& next = *request.current_user_key;
-    // Each key of a block's size has an index entry, which extends past the shared prefix.
-    if (last.size() >= kBlockBytes) index_bytes_ += last.difference_offset(next);
+    // An index entry extends past the prefix that the two keys share.
+    if (last.size() >= kLongKeyBytes) index_bytes_ += last.difference_offset(next);
     const bool is_index_full = index_bytes_ >= max_index_bytes_ && last != next;
     // What is not data stands before and behind all data, so that a table with both spans it.
     const bool ends = is_index_full || !same_tag(last, next) ||

@@ -9,7 +9,8 @@
 
 namespace grey::rocks {
 
-inline constexpr uint64_t kBlockBytes = 4 << 10;  // of a table's data blocks
+// Such a key fills a data block, which ends at 90% of 4 KiB, and so has its own index entry.
+inline constexpr uint64_t kLongKeyBytes = 3600;
 
 // A table that spans two partitions stands in the way of an import between them: the imported table
 // then does not fit into its level, and is compacted on its way down. So tables end with their

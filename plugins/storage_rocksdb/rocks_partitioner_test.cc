@@ -3,6 +3,7 @@
 
 #include "grey/testkit/fake_host.h"
 #include "rocks_engine.h"
+#include "rocks_import.h"
 #include "rocks_options.h"
 
 namespace grey::testkit {
@@ -84,6 +85,23 @@ TEST_F(PartitionerTest, OnlyLongSharedPrefixesEndATableEarly) {
   std::vector<uint64_t> keys;
   for (const rocksdb::LiveFileMetaData& file : compacted()) keys.push_back(file.num_entries);
   EXPECT_EQ(keys, (std::vector<uint64_t>{700, 559, 141}));
+}
+
+TEST_F(PartitionerTest, AnImportEndsATableWhoseIndexIsFull) {
+  PartitionState state = {};
+  ASSERT_TRUE(engine_.open_partition(1, &state).ok());
+  const auto import = make_ref<rocks::RocksImport>(&engine_, host_.workers(), 1U,
+                                                   rocks::ImportRecord{1, 1, "label", ""});
+  for (int i = 0; i < 300; ++i) {
+    const std::string key = std::string(30'000, 'k') + std::to_string(1'000'000 + i);
+    const ScanItem item{view_of(key), view_of("v")};
+    ASSERT_TRUE(import->add(&item, 1, {}).ok());
+  }
+  ASSERT_TRUE(import->commit().ok());
+  std::vector<rocksdb::LiveFileMetaData> files;
+  engine_.db()->GetLiveFilesMetaData(&files);
+  std::erase_if(files, [](const auto& file) { return file.largestkey.size() < 30'000; });
+  EXPECT_EQ(files.size(), 3U);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "rocks_partitioner.h"
+
 namespace grey::rocks {
 
 RocksTable::RocksTable(const rocksdb::Options& options, const rocksdb::EnvOptions& files,
@@ -27,6 +29,10 @@ void RocksTable::count() {
 rocksdb::Status RocksTable::put(const rocksdb::Slice& key, const rocksdb::Slice& value) {
   if (!opened_.ok()) return opened_;
   const rocksdb::Status status = writer_.Put(key, value);
+  if (key.size() >= kLongKeyBytes) {
+    index_bytes_ += key.difference_offset(last_long_key_);
+    last_long_key_.assign(key.data(), key.size());
+  }
   count();
   return status;
 }

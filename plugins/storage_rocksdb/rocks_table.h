@@ -37,6 +37,8 @@ class RocksTable {
   const std::string& path() const { return path_; }
   // Of the file so far, bytes; what waits to be compressed is not counted.
   uint64_t size() { return writer_.FileSize(); }
+  // What its long keys have added to the index; see make_partitioner_factory().
+  uint64_t index_bytes() const { return index_bytes_; }
 
  private:
   void count();
@@ -44,6 +46,8 @@ class RocksTable {
   const std::string path_;
   const std::shared_ptr<std::atomic<uint64_t>> all_bytes_;
   uint64_t counted_ = 0;  // of them, this one's
+  uint64_t index_bytes_ = 0;
+  std::string last_long_key_;
   rocksdb::SstFileWriter writer_;
   rocksdb::Status opened_;
 };
