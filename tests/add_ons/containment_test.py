@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A plugin that blocks, crashes or registers a bad metric is limited and named."""
 import os
+import re
 import signal
 import time
 from pathlib import Path
@@ -37,7 +38,7 @@ class BlockedLoop(ContainmentTest):
                    "balanced leaders", 0.25)
         cluster.commit_fault(bad, "deadlock", loop)
         wait_until(lambda: f"the plugin misbehaving has held event loop {loop}" in bad.log(), PATIENCE_S, "the log")
-        self.assertRegex(bad.log(), r"  at .*misbehaving\.so")
+        wait_until(lambda: re.search(r"  at .*misbehaving\.so", bad.log()), PATIENCE_S, "the plugin in the backtrace")
         for number in range(30):
             cluster.put(f"key/{number}", "value")
         return good, bad
