@@ -32,7 +32,8 @@ if(NOT GREY_SANITIZE)
     target_link_libraries(greyd PRIVATE mimalloc)
     target_compile_definitions(greyd PRIVATE GREY_MIMALLOC)
     if(GREY_BUILD_TESTS AND NOT CMAKE_CROSSCOMPILING)  # an emulator has its own resident memory
-      grey_add_test(greyd_allocator_test SOURCES allocator_test.cc allocator.cc LIBRARIES mimalloc)
+      grey_add_test(greyd_allocator_test SOURCES allocator_test.cc allocator.cc
+                    LIBRARIES mimalloc greyd_host)
       target_compile_definitions(greyd_allocator_test PRIVATE GREY_MIMALLOC)
     endif()
   else()

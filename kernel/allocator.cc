@@ -6,11 +6,12 @@
 #include <unistd.h>
 
 #include <atomic>
-#include <chrono>
 #include <fstream>
 #include <memory>
 #include <mutex>
 #include <new>
+
+#include "host/system_clock.h"
 
 namespace greyd {
 namespace {
@@ -64,18 +65,18 @@ class PressureRelief {
     if (MI_MALLOC_VERSION >= 212) return;
     const std::unique_lock lock(mutex_, std::try_to_lock);
     if (!lock.owns_lock()) return;
-    const auto now = std::chrono::steady_clock::now();
-    if (anonymous_bytes() > budget_bytes_) active_until_ = now + kTimeAfterPressure;
-    mi_option_set(kPageDelayOption, now < active_until_ ? 0 : usual_delay_ms_);
+    const uint64_t now_ns = monotonic_now_ns();
+    if (anonymous_bytes() > budget_bytes_) active_until_ns_ = now_ns + kTimeAfterPressureNs;
+    mi_option_set(kPageDelayOption, now_ns < active_until_ns_ ? 0 : usual_delay_ms_);
   }
 
  private:
-  static constexpr std::chrono::seconds kTimeAfterPressure{3};
+  static constexpr uint64_t kTimeAfterPressureNs = 3'000'000'000;
 
   std::mutex mutex_;
   int64_t budget_bytes_ = 0;
   int64_t usual_delay_ms_ = 0;
-  std::chrono::steady_clock::time_point active_until_;
+  uint64_t active_until_ns_ = 0;
 };
 
 constinit PressureRelief pressure_relief;

@@ -13,7 +13,8 @@ GROUPS = {
     "kernel": "config_test daemon_test key_ring_test plugin_test greyd_host_*_test greyd_peers_test transport_*_test "
               "credentials_test metrics_prometheus_test config_fuzz preflight_fuzz frame_fuzz peer_port_fuzz "
               "key_ring_fuzz credentials_fuzz tls_fuzz tls_record_fuzz containment_test "
-              "authenticator_jwt_test jwt_fuzz",
+              "authenticator_jwt_test jwt_fuzz "
+              "greyd_allocator_test",  # needs mimalloc, so sanitizer builds lack it
     "apis": "api_http_test api_resp_test api_resp_lua_test http_fuzz resp_fuzz resp_bus_fuzz lua_fuzz",
     "cli": "greyctl_*_test bench_*_test api_etcd_test bolt_fuzz elf_fuzz import_fuzz repository_fuzz "
            "etcd_http?_fuzz",
