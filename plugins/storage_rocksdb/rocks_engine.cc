@@ -3,6 +3,9 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/perf_level.h>
 #include <rocksdb/table.h>
+#if __has_include(<rocksdb/advanced_cache.h>)  // defines Cache from RocksDB 8 on
+#include <rocksdb/advanced_cache.h>
+#endif
 
 #include <algorithm>
 #include <cerrno>

@@ -2,6 +2,9 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/statistics.h>
 #include <rocksdb/table.h>
+#if __has_include(<rocksdb/advanced_cache.h>)  // defines Cache from RocksDB 8 on
+#include <rocksdb/advanced_cache.h>
+#endif
 
 #include <fstream>
 #include <string>
