@@ -86,17 +86,23 @@ TEST_F(KeyspaceTest, AWriteOverItsFirstAllowanceIsRepeatedAndAppliedOnce) {
   EXPECT_EQ(decree.groups[1].committed.size(), entries + 2);
 }
 
+// Does not wait for the response.
+void submit_put(KeyspaceFixture* test, const std::string& value, KeyspaceResponse* response) {
+  const KvVersionedOperation put = ops::put("a", value);
+  const KvVersionedRequest request{
+      sizeof(request), 0, view_of(test->keyspace), &put, 1, KvConsistency::linearizable, 0};
+  query_interface<KvVersioned>(test->caller.get())
+      ->submit(test->entry().loop(), &request, response);
+}
+
 // The heap's size is always 0 under a sanitizer.
 TEST_F(KeyspaceTest, AWaitingWriteIsHeldOnce) {
   start();
   must(ops::put("a", "creates the keyspace"));
   const std::string value(1 << 20, 'v');
-  const KvVersionedOperation put = ops::put("a", value);
-  const KvVersionedRequest request{
-      sizeof(request), 0, view_of(keyspace), &put, 1, KvConsistency::linearizable, 0};
   KeyspaceResponse response;
   const struct mallinfo2 before = mallinfo2();
-  query_interface<KvVersioned>(caller.get())->submit(entry().loop(), &request, &response);
+  submit_put(this, value, &response);
   const struct mallinfo2 after = mallinfo2();
   EXPECT_LT(after.uordblks + after.hblkhd, before.uordblks + before.hblkhd + value.size() * 3 / 2);
   ASSERT_TRUE(world.run_until([&response] { return response.code.has_value(); }));
@@ -108,16 +114,13 @@ TEST_F(KeyspaceTest, ABurstOfLargeCommandsEntersTheLogInTurns) {
   start();
   must(ops::put("a", "creates the keyspace"));
   const std::string value(1 << 20, 'v');
-  const KvVersionedOperation put = ops::put("a", value);
-  const KvVersionedRequest request{
-      sizeof(request), 0, view_of(keyspace), &put, 1, KvConsistency::linearizable, 0};
   const size_t entries = decree.groups[1].committed.size();
   std::vector<Ref<KvCaller>> callers;
   std::vector<KeyspaceResponse> responses(kClients);
   for (KeyspaceResponse& response : responses) {
     sign_in("");
     callers.push_back(caller);
-    query_interface<KvVersioned>(caller.get())->submit(entry().loop(), &request, &response);
+    submit_put(this, value, &response);
   }
   ASSERT_TRUE(world.run_until([&] { return responses.front().code.has_value(); }));
   EXPECT_LT(decree.groups[1].committed.size() - entries, kClients / 2);
