@@ -218,8 +218,9 @@ class CorruptTables : public testing::Test {
   void expect_recovery(const LiveTable& table) {
     for (uint32_t partition = 0; partition < kPartitions; ++partition) {
       failed_reads();
-      if (engine_->quarantine().verify(partition).ok()) continue;
-      EXPECT_TRUE(engine_->quarantine().is_corrupt(partition));
+      const Status verified = engine_->quarantine().verify(partition);
+      if (verified.ok()) continue;
+      EXPECT_TRUE(engine_->quarantine().is_corrupt(partition)) << describe(verified);
       replace(partition);
       EXPECT_FALSE(engine_->quarantine().is_corrupt(partition));
     }
@@ -300,6 +301,17 @@ TEST_F(CorruptTables, RecoversFromTheFooterOfATableThatWasNotReadSinceTheStart) 
   EXPECT_EQ(failed_reads(), 0);
   EXPECT_TRUE(quarantine_ends());
   EXPECT_TRUE(engine_->verify(nullptr).ok());
+}
+
+TEST_F(CorruptTables, OneVerificationRemovesAnUnreadableTableOfRecords) {
+  const LiveTable table = tables()[1];
+  ASSERT_EQ(table.largestkey.front(), kPositionTag);
+  flip(table, 10);
+  flip(table, table.size - 1);
+  const Status verified = engine_->quarantine().verify(0);
+  EXPECT_TRUE(verified.ok()) << describe(verified);
+  EXPECT_FALSE(std::filesystem::exists(path_of(table)));
+  expect_recovery(table);
 }
 
 TEST_F(CorruptTables, AShutdownCancelsVerification) {

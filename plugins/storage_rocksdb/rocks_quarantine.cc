@@ -320,7 +320,10 @@ bool Quarantine::handle_failed_check(const Table& table, const TableCheck& check
   admit(table, check);
   remove_tables();
   check_suspects();
-  return check.located || !find_table(table.relative_filename);
+  if (check.located || !find_table(table.relative_filename)) return true;
+  // If the rewrite failed on a data block, the whole table now counts as lost and can be masked.
+  remove_tables();
+  return !find_table(table.relative_filename);
 }
 
 // A masked table stays, because the block cache and open iterators may hold its empty blocks.
