@@ -48,9 +48,9 @@ int64_t anonymous_bytes() {
 
 // Frees pages without delay while the process exceeds its budget, and for a while afterwards.
 //
-// Mimalloc 2.0 returns a delayed page only when it next uses the page's segment, so most of a burst
-// stays resident, even after mi_collect(). Never delaying would make gets of 200 kB three times
-// slower.
+// Up to version 2.1.2, mimalloc returns a delayed page only when it next uses the page's segment,
+// so most of a burst stays resident, even after mi_collect(). Never delaying would make gets of
+// 200 kB three times slower.
 class PressureRelief {
  public:
   void start(int64_t budget_bytes) {
@@ -61,13 +61,18 @@ class PressureRelief {
 
   // Any thread.
   void update() {
-    // Later versions skip the purge in mi_collect() while the delay is 0.
-    if (MI_MALLOC_VERSION >= 212) return;
+    // Later versions return delayed pages in mi_collect(), unless the delay is 0.
+    if (MI_MALLOC_VERSION > 212) return;
     const std::unique_lock lock(mutex_, std::try_to_lock);
     if (!lock.owns_lock()) return;
     const uint64_t now_ns = monotonic_now_ns();
     if (anonymous_bytes() > budget_bytes_) active_until_ns_ = now_ns + kTimeAfterPressureNs;
-    mi_option_set(kPageDelayOption, now_ns < active_until_ns_ ? 0 : usual_delay_ms_);
+    const bool active = now_ns < active_until_ns_;
+    // Version 2.1.2 keeps segments that are already free for as long as the delay is 0.
+    if (MI_MALLOC_VERSION == 212 && active && mi_option_get(kPageDelayOption) != 0) {
+      mi_collect(true);
+    }
+    mi_option_set(kPageDelayOption, active ? 0 : usual_delay_ms_);
   }
 
  private:

@@ -29,6 +29,14 @@ std::vector<int64_t> allocator_options() {
   return values;
 }
 
+void expect_relief_to_end(const MemoryRelease& memory, const std::vector<int64_t>& usual_options) {
+  for (int i = 0; i < 200 && allocator_options() != usual_options; ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    memory.release();
+  }
+  EXPECT_EQ(allocator_options(), usual_options);
+}
+
 TEST(AllocatorTest, ABurstOverTheBudgetIsReturnedAndTheReliefThenEnds) {
   const std::vector<int64_t> usual = allocator_options();
   const MemoryRelease memory = configure_allocator(kBudgetBytes);
@@ -44,12 +52,18 @@ TEST(AllocatorTest, ABurstOverTheBudgetIsReturnedAndTheReliefThenEnds) {
   }
   memory.release();
   EXPECT_LT(resident_bytes(), kBudgetBytes);
+  expect_relief_to_end(memory, usual);
+}
 
-  for (int i = 0; i < 200 && allocator_options() != usual; ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    memory.release();
-  }
-  EXPECT_EQ(allocator_options(), usual);
+TEST(AllocatorTest, ABurstThatEndsBeforeTheReliefBeginsIsReturned) {
+  const std::vector<int64_t> usual = allocator_options();
+  const MemoryRelease memory = configure_allocator(kBudgetBytes);
+  std::vector<std::string> burst(3 * kBudgetBytes / kBlockBytes, std::string(kBlockBytes, 'x'));
+  ASSERT_GT(resident_bytes(), 2 * kBudgetBytes);
+  burst.clear();
+  memory.release();
+  EXPECT_LT(resident_bytes(), kBudgetBytes);
+  expect_relief_to_end(memory, usual);
 }
 
 }  // namespace
