@@ -13,10 +13,12 @@ import unittest
 
 import built
 
-sys.path.insert(0, os.path.join(built.TREE, "tests", "cluster"))
+sys.path[:0] = [os.path.join(built.TREE, "tests", directory) for directory in ("cluster", "etcd", "add_ons")]
 from access_fixture import PATIENCE_S, AccessCluster, AccessTest, Redis  # noqa: E402
 from certificates import Authority, ClientTls  # noqa: E402
+from etcd_fixture import EtcdCluster  # noqa: E402
 from harness import Settings  # noqa: E402
+from issuer import Issuer  # noqa: E402
 
 PLUGINS = sorted(path.parent.name for path in pathlib.Path(built.TREE, "plugins").glob("*/CMakeLists.txt"))
 # The work directory as the builds see it. A constant path lets ccache reuse the results of earlier runs.
@@ -28,6 +30,12 @@ SDK = f"-DCMAKE_PREFIX_PATH={MOUNT}/dev/usr"
 # Without a build type the compiler does not optimize.
 FAST = ["-GNinja", "-DCMAKE_UNITY_BUILD=ON", "-DCMAKE_UNITY_BUILD_BATCH_SIZE=24",
         *(["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else [])]
+
+
+class JwtEtcdCluster(EtcdCluster):
+    def _add_plugin(self, node, sections):
+        super()._add_plugin(node, sections)
+        sections["plugins"]["authenticator"] = ["jwt"]
 
 
 class OutOfTree(AccessTest):
@@ -69,8 +77,8 @@ class OutOfTree(AccessTest):
         done = self.run_isolated("cmake", "-GNinja", "-S", source.name, "-B", f"{source.name}/build", SDK, *options)
         return done.returncode, " ".join(done.stdout.split())
 
-    def loaded_files(self, node):
-        return {pathlib.Path(plugin["file"]) for plugin in node.document("/v1/plugins")["plugins"]}
+    def loaded_files(self, cluster):
+        return {pathlib.Path(plugin["file"]) for plugin in cluster.administer("GET", "/v1/plugins")["plugins"]}
 
     def test_the_builds_cannot_see_the_tree(self):
         done = self.run_isolated("ls", "-A", built.TREE)
@@ -97,10 +105,24 @@ class OutOfTree(AccessTest):
             with self.subTest(engine=engine, tls=tls):
                 cluster = self.start_nodes(engine, tls, provider)
                 self.write_and_read(cluster)
-                loaded |= self.loaded_files(cluster.nodes[0])
+                loaded |= self.loaded_files(cluster)
                 for node in cluster.nodes:
                     self.assertEqual(node.stop(PATIENCE_S), 0, node.log())
+        loaded |= self.loaded_files(self.use_etcd_with_a_web_token())
         self.assertEqual(loaded, {self.plugin_directory / name for name in self.shipped})
+
+    def use_etcd_with_a_web_token(self):
+        issuer = Issuer(pathlib.Path(tempfile.mkdtemp(dir=self.work)))
+        self.addCleanup(issuer.close)
+        cluster = JwtEtcdCluster(1, options={"jwt": {"issuer": issuer.url, "audience": "grey"}})
+        self.own(cluster)
+        cluster.serve()
+        cluster.greyctl("access", "grant", "user:Alice", "--role", "admin")
+        cluster.enable()
+        gateway = cluster.gateway(token=issuer.token("Alice"))
+        gateway.put("greeting", "hello")
+        self.assertEqual(gateway.call("kv/range", key="greeting")["kvs"][0]["value"], b"hello")
+        return cluster
 
     def start_nodes(self, engine, tls, provider):
         cluster = AccessCluster(3)
