@@ -57,8 +57,17 @@ create_root() {
   in_root chown -R tester: "$checkout"
 }
 
+# The root downloads through the host's network, where a proxy may have its own certificate authority.
+trust_local_authorities() {
+  local directory=/usr/local/share/ca-certificates
+  [ -d "$directory" ] || return 0
+  cp -RLT "$directory" "$root$directory"
+  in_root update-ca-certificates >/dev/null
+}
+
 [ "$create" = 0 ] || create_root
 [ -d "$root$checkout" ] || { echo "${0##*/}: $root has no checkout; run --stage 1 first" >&2; exit 1; }
+trust_local_authorities
 
 # shellcheck disable=SC2016
 in_root runuser -u tester -- bash -ec '
