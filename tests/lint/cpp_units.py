@@ -106,7 +106,7 @@ def scan(units: list[Unit], scratch: Path) -> None:
         for index, unit in enumerate(units)]))
     # Debian has the unversioned name only in LLVM's own directory.
     scanner = Path(shutil.which("clang-tidy") or "clang-tidy").resolve().with_name("clang-scan-deps")
-    rules = run([str(scanner), f"--compilation-database={database}", f"-j={CORES}"], subprocess.DEVNULL).stdout
+    rules = run([str(scanner), f"--compilation-database={database}", "-j", str(CORES)], subprocess.DEVNULL).stdout
     for target, prerequisites in re.findall(r"^(\d+):(.*)", rules.replace("\\\n", ""), re.M):
         unit = units[int(target)]
         unit.inputs = sorted(set(map(input_path, re.findall(r"(?:\\ |\S)+", prerequisites))))
