@@ -88,8 +88,8 @@ class Timeout(ContainmentTest):
         cluster = self.create_cluster(1, "8s")
         node, delay = cluster.nodes[0], self.directory / "delay"
         delay.touch()
-        with mock.patch.dict(os.environ, GREY_SYNC_DELAY_FILE=str(delay),
-                             LD_PRELOAD=str(Path(Settings.build_dir, "tests/cluster/libslow_sync.so"))):
+        with mock.patch.dict(os.environ, GREY_SYNC_DELAY_FILE=str(delay), LD_PRELOAD="libslow_sync.so",
+                             LD_LIBRARY_PATH=f"{Settings.build_dir}/tests/cluster"):
             cluster.serve()
         os.truncate(delay, 14_000)
         cluster.commit_fault(node, "sync", 1)

@@ -169,7 +169,7 @@ class SingleNode(DoctorTest):
                     (("shards", 32), ("replication_factor", 3), ("write_quorum", 2), ("read_quorum", 2))}
         self.cluster = self.make_cluster(1, one_copy, "\nplugins: {options: {kv: {bootstrap_wait: 0s}}}\n")
         prefix, node = pathlib.Path(self.cluster.directory), self.cluster.nodes[0]
-        shutil.copytree(pathlib.Path(Settings.build_dir, "lib/grey/plugins"), prefix / "lib/grey/plugins")
+        Settings.copy_plugins(prefix)
         (prefix / "bin").mkdir()
         node.greyd = shutil.copy2(Settings.greyd(), prefix / "bin/greyd")
         self.cluster.start().wait_healthy(PATIENCE_S)

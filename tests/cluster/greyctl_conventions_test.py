@@ -114,8 +114,8 @@ class GreyctlTest(AccessTest):
         wait_until(has_all_features, PATIENCE_S, "the feature level")
         self.work = pathlib.Path(self.cluster.directory, "work")
         self.work.mkdir()
-        self.names = {"no_lease": "0001" + "ab" * 14, "api_port": self.node.api_port,
-                      "engine": os.path.abspath(f"{Settings.build_dir}/lib/grey/plugins/storage_memory.so")}
+        engine = os.path.abspath(f"{Settings.build_dir}/lib/grey/plugins/storage_memory.so")
+        self.names = {"no_lease": "0001" + "ab" * 14, "api_port": self.node.api_port, "engine": shlex.quote(engine)}
         self.variables = {"PATH": f"{os.path.dirname(os.path.abspath(Settings.greyctl()))}:{os.environ['PATH']}",
                           "HOME": str(self.cluster.directory)}
 

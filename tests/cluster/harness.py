@@ -67,6 +67,15 @@ class Settings:
     def judge(cls):
         return os.path.join(cls.build_dir, "bin/grey_judge")
 
+    @classmethod
+    def copy_plugins(cls, prefix):
+        """Returns the copy's directory. Outside a build tree, greyd refuses one that is group-writable."""
+        directory = pathlib.Path(prefix, "lib/grey/plugins")
+        shutil.copytree(os.path.join(cls.build_dir, "lib/grey/plugins"), directory)
+        for path in (directory, *directory.iterdir()):
+            path.chmod(0o755)
+        return directory
+
 
 class NotInTime(AssertionError):
     """A wait came to its limit."""

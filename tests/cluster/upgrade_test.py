@@ -15,9 +15,7 @@ class Upgrade(ClusterTest):
         self.addCleanup(shutil.rmtree, prefix)
         self.greyd = os.path.join(prefix, "bin/greyd")
         os.makedirs(os.path.dirname(self.greyd))
-        os.makedirs(os.path.join(prefix, "lib/grey"))
-        shutil.copytree(os.path.join(Settings.build_dir, "lib/grey/plugins"),
-                        os.path.join(prefix, "lib/grey/plugins"))
+        Settings.copy_plugins(prefix)
         self.install()
         self.cluster = self.make_cluster(greyd=self.greyd).start()
         self.cluster.wait_healthy()

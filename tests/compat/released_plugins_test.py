@@ -105,8 +105,7 @@ class ReleasedPlugins(ReleasedTree):
                        input=source, text=True, check=True)
 
     def test_the_engine_and_the_transport_serve_requests(self):
-        directory = self.tree / "lib/grey/plugins"
-        shutil.copytree(pathlib.Path(Settings.build_dir, "lib/grey/plugins"), directory)
+        directory = Settings.copy_plugins(self.tree)
         (self.tree / "bin").mkdir()
         greyd = shutil.copy(Settings.greyd(), self.tree / "bin")
         for name in PLUGINS:
