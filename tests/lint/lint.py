@@ -18,7 +18,7 @@ from pathlib import Path
 
 import cpp_checks
 import cpp_units
-from lint_tools import CORES, Command, LintError, passes
+from lint_tools import CLANG_FORMAT_VERSION, CORES, Command, LintError, has_other_clang_format, passes
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "npm"))
 import npm_tools  # noqa: E402
@@ -183,7 +183,9 @@ def lint_commands(files: list[str]) -> list[Command]:
     commands += web_commands(files, rewrite=False)
     if shell:
         commands.append(["shellcheck", *shell])
-    if cpp:
+    if cpp and has_other_clang_format():
+        print(f"lint: the C++ layout is not checked, because that needs clang-format {CLANG_FORMAT_VERSION}")
+    elif cpp:
         commands.append(["clang-format", "--dry-run", "--Werror", *cpp])
     return commands
 

@@ -12,6 +12,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+import lint_tools
 import pass_cache
 
 HERE = Path(__file__).resolve().parent
@@ -95,10 +96,22 @@ class Repository(unittest.TestCase):
 class Lint(Repository):
     def test_each_linter_can_fail_the_step(self):
         for name, (tool, text) in FAULTS.items():
+            if tool == "clang-format" and lint_tools.has_other_clang_format():
+                continue
             with self.subTest(name):
                 self.write(name, text)
                 self.assertIn(f"{tool} failed", self.lint(1))
             (self.root / name).unlink()
+
+    def test_only_the_projects_clang_format_checks_the_layout(self):
+        self.write("layout.cc", FAULTS["layout.cc"][1])
+        formatter = self.scratch / "clang-format"
+        formatter.touch(0o755)
+        self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.scratch}:{os.environ['PATH']}"))
+        for version, status, message in (("14.0.6", 1, "clang-format failed"), ("unknown", 1, "clang-format failed"),
+                                         ("19.1.7", 0, "the C++ layout is not checked")):
+            formatter.write_text(f"#!/bin/sh\necho Debian clang-format version {version}\nexit 1\n")
+            self.assertIn(message, self.lint(status, "--fast"))
 
     def test_changed_checks_what_differs_from_the_last_pass_and_a_share_of_the_rest(self):
         for name in ("a.cc", "b.cc"):

@@ -1,9 +1,11 @@
 """Runs the external programs of the lint step."""
 import os
+import re
 import subprocess
 
 Command = list[str]
 CORES = len(os.sched_getaffinity(0))
+CLANG_FORMAT_VERSION = 14  # Debian 12's. No layout satisfies both it and version 19.
 
 
 class LintError(Exception):
@@ -15,6 +17,12 @@ def run(command: Command, stderr: int = subprocess.STDOUT) -> subprocess.Complet
         return subprocess.run(command, stdout=subprocess.PIPE, stderr=stderr, text=True, errors="replace", check=False)
     except FileNotFoundError as error:
         raise LintError(f"{command[0]} is not installed: run packaging/install-deps.sh --full-tests") from error
+
+
+def has_other_clang_format() -> bool:
+    """A version that cannot be read counts as the project's, so that the check still runs."""
+    found = re.search(r"clang-format version (\d+)", run(["clang-format", "--version"]).stdout)
+    return found is not None and int(found[1]) != CLANG_FORMAT_VERSION
 
 
 def passes(command: Command) -> bool:
