@@ -235,8 +235,9 @@ def compare_systems(options: argparse.Namespace) -> Results:
     with contextlib.ExitStack() as cleanup:
         directory = tempfile.mkdtemp(prefix="grey-redis-port-", dir=options.work_dir)
         cleanup.callback(shutil.rmtree, directory, ignore_errors=True)
-        clusters = [RedisCluster(directory) if name == "redis" else GreyRedisPort(directory, options.build_dir, name)
-                    for name in SYSTEMS if name in options.systems]
+        clusters: list[Cluster] = [
+            RedisCluster(directory) if name == "redis" else GreyRedisPort(directory, options.build_dir, name)
+            for name in SYSTEMS if name in options.systems]
         for cluster in clusters:
             note(f"{cluster.name}: starting three nodes")
             cleanup.callback(cluster.stop)

@@ -129,9 +129,9 @@ def main(words: Sequence[str], campaigns: Sequence[Campaign] = CAMPAIGNS, tree: 
             fcntl.flock(lock, fcntl.LOCK_EX)
         runner = Runner(tree, campaigns, results)
         signal.signal(signal.SIGPIPE, signal.SIG_IGN)
-        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-            if signal.getsignal(number) != signal.SIG_IGN:  # respects nohup
-                signal.signal(number, lambda received, _: setattr(runner, "signal", received))
+        for stop_signal in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            if signal.getsignal(stop_signal) != signal.SIG_IGN:  # respects nohup
+                signal.signal(stop_signal, lambda received, _: setattr(runner, "signal", received))
         runner.run(chosen, options.again, deadline)
         rows = [row_of(each, results, runner.source) for each in shown]
     say("")

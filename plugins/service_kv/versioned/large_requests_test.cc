@@ -234,6 +234,7 @@ TEST_F(LargeRequestTest, OneRequestRenewsSeveralLeases) {
   world.run_for(4000);
   ASSERT_EQ(run(renewals_of({3, 9, 1, 3})), KvCode::ok);
   std::vector<uint64_t> ttls;
+  ttls.reserve(last.results.size());
   for (const KvVersionedResult& result : last.results) ttls.push_back(result.ttl_ms);
   EXPECT_EQ(ttls, (std::vector<uint64_t>{5000, 0, 5000, 5000}));
   world.run_for(4000);

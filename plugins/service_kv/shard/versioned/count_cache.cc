@@ -13,6 +13,7 @@ constexpr uint64_t kMinCachedKeys = 1024;
 // The next count may start anywhere, so the remaining marks still cover the whole range.
 void drop_every_second(std::map<std::string, uint64_t>* marks) {
   auto mark = marks->begin();
+  // NOLINTNEXTLINE(bugprone-inc-dec-in-conditions): && fixes the order of evaluation
   while (mark != marks->end() && ++mark != marks->end()) mark = marks->erase(mark);
 }
 

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from concurrent import futures
 from contextlib import suppress
 from dataclasses import dataclass, field
+from typing import cast
 
 from .connection import Connection
 from .health import Health
@@ -120,7 +121,8 @@ class Pool:
 
     def _resolve(self) -> list[str]:
         found = socket.getaddrinfo(self.endpoint.host, self.endpoint.port, type=socket.SOCK_STREAM)
+        targets = [cast("tuple[str, int]", entry[4]) for entry in found]
         # Unlike the tuple's first field, this keeps the zone of a link-local address.
-        addresses = [socket.getnameinfo(entry[4], socket.NI_NUMERICHOST | socket.NI_NUMERICSERV)[0] for entry in found]
+        addresses = [socket.getnameinfo(each, socket.NI_NUMERICHOST | socket.NI_NUMERICSERV)[0] for each in targets]
         self._failed_at = {address: self._failed_at.get(address, 0) for address in addresses}
         return addresses
