@@ -164,8 +164,8 @@ std::string flags_for_plugin(const std::string& flag, const GivenPlugin& plugin)
 }  // namespace
 
 std::string replay_command(const SimOptions& options, const std::string& program) {
-  std::string command = program + " --seed " + std::to_string(options.seed) + " --nodes " +
-                        std::to_string(options.nodes) + " --target " +
+  std::string command = shell_word(program) + " --seed " + std::to_string(options.seed) +
+                        " --nodes " + std::to_string(options.nodes) + " --target " +
                         (options.target == Target::kv ? "kv" : "registers") + " --plugins " +
                         options.plugins;
   if (!options.storage.empty()) command += " --storage " + shell_word(options.storage);
