@@ -95,16 +95,24 @@ void submit_put(KeyspaceFixture* test, const std::string& value, KeyspaceRespons
       ->submit(test->entry().loop(), &request, response);
 }
 
-// The heap's size is always 0 under a sanitizer.
+// Always 0 under a sanitizer.
+size_t heap_bytes() {
+#if __GLIBC_PREREQ(2, 33)
+  const struct mallinfo2 info = mallinfo2();
+#else  // the release build's glibc
+  const struct mallinfo info = mallinfo();
+#endif
+  return static_cast<size_t>(info.uordblks) + static_cast<size_t>(info.hblkhd);
+}
+
 TEST_F(KeyspaceTest, AWaitingWriteIsHeldOnce) {
   start();
   must(ops::put("a", "creates the keyspace"));
   const std::string value(1 << 20, 'v');
   KeyspaceResponse response;
-  const struct mallinfo2 before = mallinfo2();
+  const size_t before = heap_bytes();
   submit_put(this, value, &response);
-  const struct mallinfo2 after = mallinfo2();
-  EXPECT_LT(after.uordblks + after.hblkhd, before.uordblks + before.hblkhd + value.size() * 3 / 2);
+  EXPECT_LT(heap_bytes(), before + value.size() * 3 / 2);
   ASSERT_TRUE(world.run_until([&response] { return response.code.has_value(); }));
   EXPECT_EQ(response.code, KvCode::ok);
 }
