@@ -3,6 +3,7 @@
 #ifdef GREY_MIMALLOC
 #include <mimalloc.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -67,12 +68,18 @@ class PressureRelief {
     if (!lock.owns_lock()) return;
     const uint64_t now_ns = monotonic_now_ns();
     if (anonymous_bytes() > budget_bytes_) active_until_ns_ = now_ns + kTimeAfterPressureNs;
-    const bool active = now_ns < active_until_ns_;
-    // Version 2.1.2 keeps segments that are already free for as long as the delay is 0.
-    if (MI_MALLOC_VERSION == 212 && active && mi_option_get(kPageDelayOption) != 0) {
-      mi_collect(true);
-    }
-    mi_option_set(kPageDelayOption, active ? 0 : usual_delay_ms_);
+    mi_option_set(kPageDelayOption, now_ns < active_until_ns_ ? 0 : usual_delay_ms_);
+  }
+
+  // Any thread. Version 2.1.2 returns segments that were freed before the relief began only when
+  // the main thread collects, and only if the delay is not 0.
+  void return_earlier_segments() {
+    if (MI_MALLOC_VERSION != 212 || ::syscall(SYS_gettid) != ::getpid()) return;
+    const std::lock_guard lock(mutex_);
+    if (mi_option_get(kPageDelayOption) != 0) return;
+    mi_option_set(kPageDelayOption, usual_delay_ms_);
+    mi_collect(true);
+    mi_option_set(kPageDelayOption, 0);
   }
 
  private:
@@ -116,6 +123,7 @@ void free_block(void* block) {
 void release_free_pages() {
   if (purges_large_blocks.load(std::memory_order_relaxed)) pressure_relief.update();
   mi_collect(true);
+  pressure_relief.return_earlier_segments();
 }
 
 }  // namespace

@@ -61,6 +61,7 @@ TEST(AllocatorTest, ABurstThatEndsBeforeTheReliefBeginsIsReturned) {
   std::vector<std::string> burst(3 * kBudgetBytes / kBlockBytes, std::string(kBlockBytes, 'x'));
   ASSERT_GT(resident_bytes(), 2 * kBudgetBytes);
   burst.clear();
+  std::thread(memory.release).join();
   memory.release();
   EXPECT_LT(resident_bytes(), kBudgetBytes);
   expect_relief_to_end(memory, usual);
