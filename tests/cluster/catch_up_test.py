@@ -29,8 +29,9 @@ def log_bytes(node: AccessNode) -> int:
 
 
 def has_highest_level(node: AccessNode) -> bool:
-    version = node.document("/v1/version")
-    return bool(version["feature_level"] == version["highest_feature_level"])
+    """/v1/version already reports a level that a new cluster is still activating."""
+    active = node.document("/v1/cluster/diagnostics")["feature_level"]
+    return bool(active == node.document("/v1/version")["highest_feature_level"])
 
 
 class CatchUp(ClusterTest):
