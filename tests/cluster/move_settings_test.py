@@ -48,6 +48,7 @@ class MoveSettings(ClusterTest):
         third.kill()
         for number in range(400):  # 25 minutes at the configured rate
             cluster.put(f"key-{number}", os.urandom(250_000))
+        cluster.wait_logs_truncated(16)
         third.start()
         wait_until(third.has_started, PATIENCE_S, "the restart")
 

@@ -107,6 +107,7 @@ class Snapshots(ClusterTest):
         first, second, third = cluster.nodes
         third.kill()
         self.outgrow_the_log([first, second], 96)
+        cluster.wait_logs_truncated(16)
         with InsertLoad([first, second], "on", shards=SHARDS) as load:
             seen = set()
             began = time.monotonic()
@@ -135,6 +136,7 @@ class Snapshots(ClusterTest):
         first, second, third = cluster.nodes
         third.kill()
         self.outgrow_the_log([first, second], 96)
+        cluster.wait_logs_truncated(16)
         with InsertLoad([first, second], "on", shards=SHARDS) as load:
             for _ in range(2):
                 third.start()
