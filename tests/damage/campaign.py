@@ -5,6 +5,7 @@ Each round the last writes stand on two of three nodes only, the damaged one amo
 one and the third, which lacks them, are alone. Whatever they answer must be right, and neither may crash in a loop.
 When all are back, with or without `greyctl repair`, the replicas must be equal and nothing that was
 acknowledged may be missing. `greyctl fsck` has to find the damage, unless the node comes back by itself.
+The second half of the rounds runs with truncated Raft logs.
 
   campaign.py --rounds 500            # half an hour or so; prints its seed
   campaign.py --rounds 20 --seed 7
@@ -106,6 +107,17 @@ class Campaign:
     def begin(self):
         self.cluster.start().wait_healthy(limit_s=HEALTHY_S)
         self.writer.write(self.cluster.nodes[0], self.writer.keys)
+
+    def truncate_logs(self):
+        """From now on, neither the engine nor another replica can be rebuilt from a log alone."""
+        with self.cluster.nodes[0].client(timeout_s=HEALTHY_S) as client:
+            for tag in shard_tags(SHARDS):
+                key = f"filler/{{{tag}}}"
+                for _ in range(20):
+                    client.put_retrying(key, os.urandom(500_000))
+                client.put_retrying(key, "x")
+        self.cluster.wait_logs_truncated(16)
+        print("the logs are truncated", flush=True)
 
     def greyctl(self, verb, node, *more):
         """(exit status, the document)"""
@@ -243,6 +255,8 @@ def main():
     try:
         campaign.begin()
         for number in range(known.first, known.first + known.rounds):
+            if number == known.first + known.rounds // 2:
+                campaign.truncate_logs()
             campaign.round(number)
         failed = False
     except Wrong as error:
