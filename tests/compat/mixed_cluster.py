@@ -42,7 +42,7 @@ class MixedCluster(EtcdCluster):
     def start_as(self, versions: Sequence[str]) -> None:
         """Bootstraps the cluster with the release, and upgrades the nodes whose version is NEW."""
         self.start().wait_healthy()
-        wait_until(lambda: self.levels("feature_level") == self.levels("highest_feature_level"), PATIENCE_S,
+        wait_until(lambda: self.levels("highest_feature_level") == {self._active_level()}, PATIENCE_S,
                    "the release's feature level", 0.1)
         for node, version in zip(self.nodes, versions):
             if version == NEW:
@@ -59,6 +59,10 @@ class MixedCluster(EtcdCluster):
 
     def levels(self, field: str) -> set[int]:
         return {node.document("/v1/version")[field] for node in self.running()}
+
+    def _active_level(self) -> Any:
+        """/v1/version already reports a level that a new cluster is still activating."""
+        return self.administer("GET", "/v1/cluster/diagnostics")["feature_level"]
 
     def control_leader(self) -> Any:
         return self.administer("GET", "/v1/cluster/leader")["leader"]
