@@ -100,6 +100,7 @@ class AgedCluster(Cluster):
             node.write_config()
         super().start()
         self.fill()
+        self.wait_logs_truncated(16)
         return successors
 
     def _replace_founders(self, successors: list[Node]) -> None:

@@ -46,6 +46,7 @@ class LargeShard(ClusterTest):
         with first.client() as client:
             while self.writes * VALUE_BYTES < 2 * SHARD_MIB * MIB:
                 self.overwrite_next_key(client)
+            cluster.wait_logs_truncated(BUDGET_MIB)
             third.start()
             wait_until(third.has_started, PATIENCE_S, "the third node starts")
             began, before = time.monotonic(), self.writes

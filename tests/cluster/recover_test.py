@@ -89,6 +89,7 @@ class Recover(ClusterTest):
         for number in range(400):
             served(self.cluster.nodes[0], "put", f"bulk/{number}", os.urandom(200_000))
         self.cluster.wait_caught_up(PATIENCE_S)
+        self.cluster.wait_logs_truncated(16)
 
     def greyctl(self, node, command, status=0):
         done = subprocess.run(

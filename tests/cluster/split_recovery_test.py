@@ -241,6 +241,7 @@ class Offline(SplitTest):
         self.run_greyctl("cluster", "split", "0")
         for _ in range(200):  # more than twice the budget
             served(self.node, "put", KEYS[0] + "filler", os.urandom(200_000))
+        self.cluster.wait_logs_truncated(16)
         self.write("after")
         self.assertEqual(self.node.stop(), 0)
         shutil.rmtree(pathlib.Path(self.node.data_dir, "rocksdb"))

@@ -142,6 +142,7 @@ class Campaign:
         for value in ["x" * 500_000] * 24 + [None]:
             for tag in shard_tags(SHARDS):
                 self.store(f"filler{{{tag}}}", value)
+        self.cluster.wait_logs_truncated(16)
 
     def list_keys(self, node, **parameters):
         def attempt():

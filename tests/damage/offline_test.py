@@ -210,6 +210,7 @@ class Offline(ClusterTest):
         with node.client() as client:
             for key, value in values.items():
                 self.assertEqual(client.put(key, value).status, 200)
+        self.cluster.wait_logs_truncated(16)
         node.stop()
         tables = sorted(glob.glob(self.path(node, "rocksdb/*.sst")), key=os.path.getsize)
         self.assertGreater(len(tables), 3)

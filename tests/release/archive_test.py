@@ -192,6 +192,7 @@ class MixedBuilds(ReleaseTest):
         second.greyd = Settings.greyd()
         cluster.start().wait_healthy(LIMIT_S)
         self.write(first, EXPECTED | {f"large/{number}": os.urandom(200_000) for number in range(120)})
+        cluster.wait_logs_truncated(16)  # so the new node needs a snapshot
         joiner = Node(cluster, 3)
         joiner.greyd = arm.program("greyd")
         joiner.write_config()

@@ -85,6 +85,7 @@ class SanitizedCluster(ClusterTest):
         with node.client(LIMIT_S) as client:
             for number in range(120):
                 client.put_retrying(f"large/{number}", os.urandom(200_000), "?ttl=2s" if number % 2 else "", LIMIT_S)
+        node.cluster.wait_logs_truncated(16)
 
     def exercise(self, engine):
         cluster = self.make_cluster(3, {"shards: 32": f"shards: {SHARDS}", "engine: rocksdb": f"engine: {engine}",
