@@ -52,8 +52,29 @@ double copied_part(const SplitTask& task, const SplitPlanner& planner) {
          static_cast<double>(report.total_bytes);
 }
 
+// "", or why a replica of the shard cannot leave its draining member until an operator acts.
+std::string stranded_replica(uint32_t group, const SplitPlanner& planner) {
+  const ControlState& state = planner.state();
+  const uint32_t active = state.active_members();
+  const auto joining = std::ranges::count_if(
+      state.members, [](const auto& each) { return each.second.state == MemberPhase::joining; });
+  if (active + joining >= state.cluster.replication_factor) return "";
+  for (const ReplicaPlacement& replica : state.groups[group].replicas) {
+    const Member* member = state.member(replica.node_number);
+    if (!member || member->state != MemberPhase::draining) continue;
+    return "its replica on " + member->node_id +
+           " must move first, but no node can take it: add a member, or run greyctl cluster set "
+           "replication_factor=" +
+           std::to_string(active);
+  }
+  return "";
+}
+
 JobBlocker waiting_split_blocker(const SplitTask& task, const SplitPlanner& planner) {
   if (std::string why = planner.why_refused(task.parent); !why.empty()) {
+    return {std::move(why), BlockerKind::obstacle};
+  }
+  if (std::string why = stranded_replica(task.parent, planner); !why.empty()) {
     return {std::move(why), BlockerKind::obstacle};
   }
   if (task.attempts != 0)

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "cluster/split_view.h"
 #include "control/membership.h"
 #include "control/quorum_check.h"
 #include "shard/revision.h"
@@ -99,6 +100,24 @@ TEST_F(SplitJobTest, NeedsAQuorumAndDiskSpace) {
   EXPECT_THAT(refusal(kAllShards), HasSubstr("free disk space"));
   cluster.seen.heard = {1};
   EXPECT_THAT(refusal(1), HasSubstr("no quorum; start node-"));
+}
+
+TEST_F(SplitJobTest, WaitingForAReplicaThatCannotMoveNeedsAnOperator) {
+  cluster.state.members.at(3).state = MemberPhase::draining;
+  const Job& job = begin(1);
+  look();
+  EXPECT_THAT(copying_parents(), IsEmpty());
+  const auto blocker = [&] { return split_blockers(job, {cluster.state, cluster.seen}).at(0); };
+  EXPECT_EQ(blocker().kind, BlockerKind::obstacle);
+  EXPECT_THAT(blocker().text, HasSubstr("greyctl cluster set replication_factor=2"));
+
+  cluster.state.members[4].state = MemberPhase::joining;
+  EXPECT_EQ(blocker().kind, BlockerKind::progress);
+  cluster.state.members.erase(4);
+
+  cluster.state.cluster.replication_factor = 2;
+  EXPECT_EQ(blocker().kind, BlockerKind::progress);
+  EXPECT_THAT(blocker().text, HasSubstr("must move first"));
 }
 
 TEST_F(SplitJobTest, ASingleSlotCannotBeSplit) {
