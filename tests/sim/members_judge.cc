@@ -4,6 +4,7 @@
 
 #include "grey/glue/mark.h"
 #include "shard/revision.h"
+#include "split/split_job.h"
 
 namespace grey::sim {
 namespace {
@@ -384,6 +385,20 @@ std::string MembersJudge::uneven() const {
          std::to_string(least->second);
 }
 
+// A split starts only after the shard's replicas have left the draining members.
+bool MembersJudge::is_split_behind_drain(const kv::Job& job) const {
+  if (job.kind != kv::JobKind::split) return false;
+  const uint32_t subject = kv::split_subject(job);
+  for (const uint32_t group : map_.live()) {
+    if (subject != kv::kAllShards && subject != group) continue;
+    for (const auto& [id, place] : groups_.at(group).places) {
+      const kv::Member* member = state().member(place.node);
+      if (member && member->state == kv::MemberPhase::draining) return true;
+    }
+  }
+  return false;
+}
+
 std::string MembersJudge::unrest() const {
   const uint32_t active = state().active_members();
   // Where too few would stay nobody can take over what a leaving node has.
@@ -404,6 +419,7 @@ std::string MembersJudge::unrest() const {
     const bool drains = job.kind == kv::JobKind::remove ||
                         (replaced && replaced->state == kv::MemberPhase::draining);
     if (job.state != kv::JobState::running || (blocked && drains)) continue;
+    if (blocked && is_split_behind_drain(job)) continue;
     return "job " + std::to_string(id) + " about " + job.subject + " does not end; " + job.note;
   }
   return blocked ? "" : uneven();

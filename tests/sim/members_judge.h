@@ -91,6 +91,7 @@ class MembersJudge {
   uint64_t reason_for(const Watched& watched, uint64_t id, const Place* was,
                       const Place* becomes) const;
   bool is_given_up(uint32_t node) const;
+  bool is_split_behind_drain(const kv::Job& job) const;
   std::string unrest_of(uint32_t group) const;
   std::string uneven() const;
 
