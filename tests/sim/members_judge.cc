@@ -388,15 +388,19 @@ std::string MembersJudge::uneven() const {
 // A split starts only after the shard's replicas have left the draining members.
 bool MembersJudge::is_split_behind_drain(const kv::Job& job) const {
   if (job.kind != kv::JobKind::split) return false;
-  const uint32_t subject = kv::split_subject(job);
-  for (const uint32_t group : map_.live()) {
-    if (subject != kv::kAllShards && subject != group) continue;
-    for (const auto& [id, place] : groups_.at(group).places) {
-      const kv::Member* member = state().member(place.node);
-      if (member && member->state == kv::MemberPhase::draining) return true;
-    }
+  const auto is_draining = [this](const auto& each) {
+    const kv::Member* member = state().member(each.second.node);
+    return member && member->state == kv::MemberPhase::draining;
+  };
+  const kv::Observations nothing_seen;
+  bool waits = false;
+  for (const kv::SplitTask& task : kv::split_tasks(job, {state(), nothing_seen})) {
+    if (task.stage >= kv::SplitStage::done) continue;
+    if (task.stage != kv::SplitStage::waiting) return false;
+    if (std::ranges::none_of(groups_.at(task.parent).places, is_draining)) return false;
+    waits = true;
   }
-  return false;
+  return waits;
 }
 
 std::string MembersJudge::unrest() const {

@@ -151,7 +151,7 @@ void add_observed_blockers(const Job& job, const ControlState& state, const Sche
       out->push_back({name + " does not have the new key yet"});
     }
   } else if (job.kind == JobKind::split) {
-    const BlockerList blockers = split_blockers(job, {state, latest.seen});
+    const BlockerList blockers = split_blockers(job, {state, latest.seen}, latest.plan);
     out->insert(out->end(), blockers.begin(), blockers.end());
   } else if (job.kind == JobKind::rebuild) {
     add_rebuild_blockers(job, latest, out);

@@ -53,28 +53,23 @@ double copied_part(const SplitTask& task, const SplitPlanner& planner) {
 }
 
 // "", or why a replica of the shard cannot leave its draining member until an operator acts.
-std::string stranded_replica(uint32_t group, const SplitPlanner& planner) {
-  const ControlState& state = planner.state();
-  const uint32_t active = state.active_members();
-  const auto joining = std::ranges::count_if(
-      state.members, [](const auto& each) { return each.second.state == MemberPhase::joining; });
-  if (active + joining >= state.cluster.replication_factor) return "";
-  for (const ReplicaPlacement& replica : state.groups[group].replicas) {
-    const Member* member = state.member(replica.node_number);
+std::string stranded_replica(uint32_t group, const SplitPlanner& planner,
+                             const PlacerPlan& placement) {
+  for (const Blocker& blocker : placement.blockers) {
+    if (blocker.group != group || blocker.kind != BlockerKind::obstacle) continue;
+    const Member* member = planner.state().member(blocker.node);
     if (!member || member->state != MemberPhase::draining) continue;
-    return "its replica on " + member->node_id +
-           " must move first, but no node can take it: add a member, or run greyctl cluster set "
-           "replication_factor=" +
-           std::to_string(active);
+    return "its replica on " + member->node_id + " must move first, but " + blocker.reason;
   }
   return "";
 }
 
-JobBlocker waiting_split_blocker(const SplitTask& task, const SplitPlanner& planner) {
+JobBlocker waiting_split_blocker(const SplitTask& task, const SplitPlanner& planner,
+                                 const PlacerPlan& placement) {
   if (std::string why = planner.why_refused(task.parent); !why.empty()) {
     return {std::move(why), BlockerKind::obstacle};
   }
-  if (std::string why = stranded_replica(task.parent, planner); !why.empty()) {
+  if (std::string why = stranded_replica(task.parent, planner, placement); !why.empty()) {
     return {std::move(why), BlockerKind::obstacle};
   }
   if (task.attempts != 0)
@@ -153,15 +148,16 @@ SplitJobView view_split_job(const Job& job, const SplitPlanner& planner) {
   return view;
 }
 
-std::vector<JobBlocker> split_blockers(const Job& job, const SplitPlanner& planner) {
+std::vector<JobBlocker> split_blockers(const Job& job, const SplitPlanner& planner,
+                                       const PlacerPlan& placement) {
   std::vector<JobBlocker> blockers;
   std::vector<JobBlocker> queued;
   for (const SplitTask& task : split_tasks(job, planner)) {
     if (task.stage >= SplitStage::done) continue;
-    JobBlocker blocker = task.stage == SplitStage::waiting ? waiting_split_blocker(task, planner)
-                         : task.stage == SplitStage::copying
-                             ? copying_split_blocker(task, planner)
-                             : deleting_split_blocker(task, planner);
+    JobBlocker blocker =
+        task.stage == SplitStage::waiting   ? waiting_split_blocker(task, planner, placement)
+        : task.stage == SplitStage::copying ? copying_split_blocker(task, planner)
+                                            : deleting_split_blocker(task, planner);
     if (blocker.text.empty()) continue;
     blocker.text = shard_list({task.parent}) + ": " + blocker.text;
     const bool is_queued =

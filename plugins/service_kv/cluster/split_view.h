@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "cluster/job_blockers.h"
+#include "control/placer.h"
 #include "split/split_job.h"
 
 namespace grey::kv {
@@ -20,7 +21,8 @@ struct SplitJobView {
 // Of a running job.
 SplitJobView view_split_job(const Job& job, const SplitPlanner& planner);
 // Obstacles come first.
-std::vector<JobBlocker> split_blockers(const Job& job, const SplitPlanner& planner);
+std::vector<JobBlocker> split_blockers(const Job& job, const SplitPlanner& planner,
+                                       const PlacerPlan& placement);
 
 // The response to a dry run. `subject` is an existing group or kAllShards.
 boost::json::object describe_split_plan(const SplitPlanner& planner, uint32_t subject);

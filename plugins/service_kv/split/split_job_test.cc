@@ -103,21 +103,30 @@ TEST_F(SplitJobTest, NeedsAQuorumAndDiskSpace) {
 }
 
 TEST_F(SplitJobTest, WaitingForAReplicaThatCannotMoveNeedsAnOperator) {
-  cluster.state.members.at(3).state = MemberPhase::draining;
+  cluster.member(3).state = MemberPhase::draining;
   const Job& job = begin(1);
   look();
   EXPECT_THAT(copying_parents(), IsEmpty());
-  const auto blocker = [&] { return split_blockers(job, {cluster.state, cluster.seen}).at(0); };
-  EXPECT_EQ(blocker().kind, BlockerKind::obstacle);
-  EXPECT_THAT(blocker().text, HasSubstr("greyctl cluster set replication_factor=2"));
-
-  cluster.state.members[4].state = MemberPhase::joining;
-  EXPECT_EQ(blocker().kind, BlockerKind::progress);
-  cluster.state.members.erase(4);
+  const auto blocker = [&] {
+    const PlacerPlan placement = cluster.look();
+    return split_blockers(job, {cluster.state, cluster.seen}, placement).at(0);
+  };
+  const JobBlocker stranded = blocker();
+  EXPECT_EQ(stranded.kind, BlockerKind::obstacle);
+  EXPECT_THAT(stranded.text, HasSubstr("no other node can take the replica of node-3"));
 
   cluster.state.cluster.replication_factor = 2;
+  cluster.look();  // this plan drops the replica
   EXPECT_EQ(blocker().kind, BlockerKind::progress);
-  EXPECT_THAT(blocker().text, HasSubstr("must move first"));
+}
+
+TEST_F(SplitJobTest, WaitingForAReplacementToJoinNeedsNoOperator) {
+  cluster.member(3).state = MemberPhase::draining;
+  cluster.member(cluster.add(3)).state = MemberPhase::joining;
+  const PlacerPlan placement = cluster.look();
+  const auto blockers = split_blockers(begin(1), {cluster.state, cluster.seen}, placement);
+  EXPECT_EQ(blockers.at(0).kind, BlockerKind::progress);
+  EXPECT_THAT(blockers.at(0).text, HasSubstr("must move first"));
 }
 
 TEST_F(SplitJobTest, ASingleSlotCannotBeSplit) {
