@@ -52,14 +52,24 @@ double copied_part(const SplitTask& task, const SplitPlanner& planner) {
          static_cast<double>(report.total_bytes);
 }
 
-// "", or why a replica of the shard cannot leave its draining member until an operator acts.
-std::string stranded_replica(uint32_t group, const SplitPlanner& planner,
-                             const PlacerPlan& placement) {
+// Whether a move to this node has begun and is not complete.
+bool is_receiving(uint32_t node, uint32_t group, const SplitPlanner& planner) {
+  const ReplicaPlacement* wanted = planner.state().groups[group].on(node);
+  const ObservedReplica* replica = planner.observed(group).on(node);
+  return wanted && (!replica || replica->placement.role != wanted->role);
+}
+
+// "", or why a move that the split waits for cannot begin or end until an operator acts.
+std::string blocked_move(uint32_t group, const SplitPlanner& planner, const PlacerPlan& placement) {
   for (const Blocker& blocker : placement.blockers) {
     if (blocker.group != group || blocker.kind != BlockerKind::obstacle) continue;
     const Member* member = planner.state().member(blocker.node);
-    if (!member || member->state != MemberPhase::draining) continue;
-    return "its replica on " + member->node_id + " must move first, but " + blocker.reason;
+    if (member && member->state == MemberPhase::draining) {
+      return "its replica on " + member->node_id + " must move first, but " + blocker.reason;
+    }
+    if (is_receiving(blocker.node, group, planner)) {
+      return "its replicas are moving, but " + blocker.reason;
+    }
   }
   return "";
 }
@@ -69,7 +79,7 @@ JobBlocker waiting_split_blocker(const SplitTask& task, const SplitPlanner& plan
   if (std::string why = planner.why_refused(task.parent); !why.empty()) {
     return {std::move(why), BlockerKind::obstacle};
   }
-  if (std::string why = stranded_replica(task.parent, planner, placement); !why.empty()) {
+  if (std::string why = blocked_move(task.parent, planner, placement); !why.empty()) {
     return {std::move(why), BlockerKind::obstacle};
   }
   if (task.attempts != 0)

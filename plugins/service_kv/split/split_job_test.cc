@@ -129,6 +129,26 @@ TEST_F(SplitJobTest, WaitingForAReplacementToJoinNeedsNoOperator) {
   EXPECT_THAT(blockers.at(0).text, HasSubstr("must move first"));
 }
 
+TEST_F(SplitJobTest, WaitingForAMoveNeedsAnOperatorOnceItHasStalled) {
+  cluster.add();
+  cluster.member(3).state = MemberPhase::draining;
+  const Job& job = begin(1);
+  const auto blocker = [&] {
+    const PlacerPlan placement = cluster.look();
+    return split_blockers(job, {cluster.state, cluster.seen}, placement).at(0);
+  };
+  EXPECT_EQ(blocker().kind, BlockerKind::progress);
+  ASSERT_TRUE(cluster.state.groups[1].on(4));
+
+  for (int looks = 0; looks < 6; ++looks) EXPECT_EQ(blocker().kind, BlockerKind::progress);
+  const JobBlocker stalled = blocker();
+  EXPECT_EQ(stalled.kind, BlockerKind::obstacle);
+  EXPECT_THAT(stalled.text, HasSubstr("its replicas are moving, but node-4 has made no progress"));
+  for (int looks = 0; looks < 100; ++looks) {
+    ASSERT_EQ(blocker().kind, BlockerKind::obstacle) << "after " << looks << " more plans";
+  }
+}
+
 TEST_F(SplitJobTest, ASingleSlotCannotBeSplit) {
   uint32_t group = 1;
   while (cluster.state.shard_map().slots(group).size() > 1) {
