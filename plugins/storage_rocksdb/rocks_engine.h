@@ -125,7 +125,9 @@ class RocksEngine {
   // Whether the disk has room for so many bytes of such a table. What flushes and the consensus log
   // need is not for it to take. The log tells, now and then, that it has none.
   // `total_bytes` is the size of the import so far, including the new data.
-  bool has_room_to_import(uint64_t bytes, uint64_t total_bytes);
+  bool has_room_to_import(uint32_t partition, uint64_t bytes, uint64_t total_bytes);
+  // The disk space that rewriting one table needs. A small database has small tables.
+  uint64_t rewrite_reserve() const;
   uint64_t unfinished_bytes(uint32_t partition);  // an estimate of what its import has ingested
   static rocksdb::WriteOptions write_options(bool may_wait);
 

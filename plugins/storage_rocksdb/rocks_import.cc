@@ -95,7 +95,8 @@ Status RocksImport::find_room(const ScanItem* items, uint32_t count) {
   }
   const uint64_t table_bytes = bytes + (table_ ? table_->size() : 0);
   if (!engine_->links()) bytes += table_bytes;
-  return engine_->has_room_to_import(bytes, engine_->unfinished_bytes(partition_) + table_bytes)
+  const uint64_t total_bytes = engine_->unfinished_bytes(partition_) + table_bytes;
+  return engine_->has_room_to_import(partition_, bytes, total_bytes)
              ? ok_status()
              : make_status(StatusCode::no_space, "not enough disk space for an import");
 }

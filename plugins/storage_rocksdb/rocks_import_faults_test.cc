@@ -8,6 +8,7 @@
 #include <atomic>
 #include <chrono>
 #include <filesystem>
+#include <fstream>
 #include <future>
 #include <optional>
 #include <thread>
@@ -55,8 +56,8 @@ class ImportFaultsTest : public testing::Test {
     open();
   }
 
-  Ref<rocks::RocksImport> begin(const std::string& label) {
-    return make_ref<rocks::RocksImport>(&*engine_, host_.workers(), 1u,
+  Ref<rocks::RocksImport> begin(const std::string& label, uint32_t partition = 1) {
+    return make_ref<rocks::RocksImport>(&*engine_, host_.workers(), partition,
                                         rocks::ImportRecord{index_, 1, label, ""});
   }
   static Status add(rocks::RocksImport& import, uint64_t number) {
@@ -64,6 +65,15 @@ class ImportFaultsTest : public testing::Test {
     const std::string value(600, 'x'), progress = std::to_string(number);
     const ScanItem items[] = {{view_of(key), view_of(value)}};
     return import.add(items, 1, view_of(progress));
+  }
+  // Replaces the partition's contents with so many keys.
+  bool install(uint32_t partition, uint64_t keys) {
+    ++index_;
+    const auto import = begin("whole", partition);
+    for (uint64_t i = 1; i <= keys; ++i) {
+      if (!add(*import, i).ok()) return false;
+    }
+    return import->commit().ok();
   }
   Status write(uint32_t partition, uint64_t index, bool may_wait) {
     const std::string value(300, 'x');
@@ -310,6 +320,38 @@ TEST_F(ImportFaultsTest, AnAddWithoutRoomIsRefusedWhileFlushesHaveIt) {
   EXPECT_TRUE(add(*import, 21).ok()) << "nothing of it had been done";
   EXPECT_TRUE(import->commit().ok());
   EXPECT_EQ(keys_of(2), 21u);
+}
+
+// Without the space to rewrite a table, later deletes would free nothing.
+TEST_F(ImportFaultsTest, OnlyAnImportThatShrinksItsPartitionTakesTheSpaceForARewrite) {
+  options_.target_file_size_base = 8 << 20;
+  reopen();
+  ASSERT_TRUE(install(1, 28'000));             // 16 MiB
+  disk_.free_bytes = in_memory() + (2 << 20);  // half of what a rewrite needs
+
+  const uint64_t accepted = fill(*begin("growing", 2));
+  EXPECT_GT(accepted, 100u) << "a tiny partition, such as the control group, must still fit";
+  EXPECT_LT(accepted, 1000u);
+  EXPECT_TRUE(install(1, 2000));
+}
+
+TEST_F(ImportFaultsTest, ARepairMayTakeTheSpaceForARewrite) {
+  options_.target_file_size_base = 8 << 20;
+  reopen();
+  ASSERT_TRUE(install(1, 28'000));
+  ASSERT_TRUE(install(2, 2000));
+  disk_.free_bytes = in_memory() + (2 << 20);
+  ASSERT_FALSE(install(2, 2000));
+
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  engine_->db()->GetLiveFilesMetaData(&tables);
+  const auto table = std::ranges::find_if(tables, [](const auto& each) {
+    return each.smallestkey.starts_with(rocks::data_prefix(2, 2)) && each.size > 100'000;
+  });
+  ASSERT_NE(table, tables.end());
+  std::fstream(table->db_path + table->name).seekp(50'000) << "corrupt";
+  ASSERT_EQ(engine_->quarantine().verify(2).code, StatusCode::corruption);
+  EXPECT_TRUE(install(2, 2000));
 }
 
 TEST_F(ImportFaultsTest, WithoutHardLinksTablesAreCopied) {

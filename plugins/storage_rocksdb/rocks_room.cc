@@ -12,6 +12,8 @@ namespace grey::rocks {
 namespace {
 
 constexpr uint64_t kComplaintUs = 60'000'000;
+// A smaller partition counts as this large, so that tiny imports fit on a nearly full disk.
+constexpr uint64_t kMinReplacedBytes = 1 << 20;
 
 }  // namespace
 
@@ -87,15 +89,33 @@ uint64_t RocksEngine::range_bytes(const std::string& from, const std::string& to
   return status.ok() ? bytes : 0;
 }
 
+uint64_t RocksEngine::rewrite_reserve() const {
+  uint64_t stored = 0;
+  db_->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &stored);
+  return std::min(stored / 4, options_.target_file_size_base);
+}
+
 // Writes go on meanwhile, to the log and to memory, and what was taken for an import is given back
 // by nothing but its end: so a write buffer's size is left, which is also what RocksDB wants before
 // it goes on after a full disk. It is for later, so it may still be trash, which goes faster than a
 // write buffer fills. What is written now, and a flush, may not count on that: a refusal costs a
 // wait, a full disk stops all writes.
 // A smaller import leaves only its own size: it may be what frees the disk of a full follower.
-bool RocksEngine::has_room_to_import(uint64_t bytes, uint64_t total_bytes) {
+// It leaves at least the space for a rewrite, without which deletes free nothing. An import that is
+// a fraction of the data it replaces leaves only that fraction, so a smaller one still fits later.
+// A repair may take that space, because compactions are paused until it ends.
+bool RocksEngine::has_room_to_import(uint32_t partition, uint64_t bytes, uint64_t total_bytes) {
   const uint64_t margin = std::min<uint64_t>(total_bytes, options_.write_buffer_size);
-  if (has_room_beside_flush(bytes, margin)) return true;
+  const auto leaves = [&](uint64_t reserve) {
+    return has_room_beside_flush(bytes, std::max(margin, reserve));
+  };
+  const uint64_t reserve = quarantine_.is_corrupt(partition) ? 0 : rewrite_reserve();
+  if (leaves(reserve)) return true;
+  const uint64_t replaced = std::max(partition_bytes(partition), kMinReplacedBytes);
+  const double fraction = static_cast<double>(total_bytes) / static_cast<double>(replaced);
+  if (fraction < 1 && leaves(static_cast<uint64_t>(fraction * static_cast<double>(reserve)))) {
+    return true;
+  }
   const uint64_t now_us = db_->GetEnv()->NowMicros();
   uint64_t last_us = refusal_us_.load();
   if (now_us - last_us >= kComplaintUs && refusal_us_.compare_exchange_strong(last_us, now_us)) {
@@ -133,9 +153,10 @@ Status RocksEngine::clear_unfinished(uint32_t partition) {
 // A compaction under way keeps its tables from being deleted. What it makes of them is hidden by a
 // range deletion, and no later compaction may ever come to it.
 bool RocksEngine::lacks_room_of_leftovers(uint32_t partition) {
+  constexpr uint64_t kAnySize = UINT64_MAX;  // the resumed import may need the largest margin
   PartitionEntry entry;
   return find(partition, &entry) && entry.undeleted &&
-         !has_room_to_import(options_.target_file_size_base, options_.write_buffer_size);
+         !has_room_to_import(partition, options_.target_file_size_base, kAnySize);
 }
 
 // Durably, without a flush.

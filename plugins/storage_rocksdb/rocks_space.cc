@@ -47,15 +47,13 @@ void RocksSpace::stop() {
   thread_.join();
 }
 
-// The memtables, and one table for a rewrite. A small database has small tables.
+// The memtables, and one table for a rewrite.
 uint64_t RocksSpace::reserved_bytes() noexcept {
   const std::lock_guard lock(mutex_);
   if (!running_) return 0;
   uint64_t buffered = 0;
-  uint64_t stored = 0;
   engine_->db()->GetIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &buffered);
-  engine_->db()->GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &stored);
-  return buffered + std::min(stored / 4, engine_->options().target_file_size_base);
+  return buffered + engine_->rewrite_reserve();
 }
 
 void RocksSpace::reclaim() noexcept {
