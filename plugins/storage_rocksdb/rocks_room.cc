@@ -100,9 +100,10 @@ uint64_t RocksEngine::rewrite_reserve() const {
 // it goes on after a full disk. It is for later, so it may still be trash, which goes faster than a
 // write buffer fills. What is written now, and a flush, may not count on that: a refusal costs a
 // wait, a full disk stops all writes.
-// A smaller import leaves only its own size: it may be what frees the disk of a full follower.
-// It leaves at least the space for a rewrite, without which deletes free nothing. An import that is
-// a fraction of the data it replaces leaves only that fraction, so a smaller one still fits later.
+// For a smaller import, that margin is its own size: it may be what frees a full follower's disk.
+// The margin is raised to the space for a rewrite, without which deletes free nothing. An import
+// that is a fraction of the data it replaces leaves only that fraction of the space for a rewrite,
+// so a smaller one still fits later.
 // A repair may take that space, because compactions are paused until it ends.
 bool RocksEngine::has_room_to_import(uint32_t partition, uint64_t bytes, uint64_t total_bytes) {
   const uint64_t margin = std::min<uint64_t>(total_bytes, options_.write_buffer_size);
