@@ -89,6 +89,12 @@ bool FakeLoop::run_until(const std::function<bool()>& done, uint64_t timeout_ms)
   }
 }
 
+void FakeLoop::expire_timers() {
+  std::multimap<uint64_t, FakeTimer*> expired;
+  for (const auto& entry : timers_) expired.emplace(0, entry.second);
+  timers_ = std::move(expired);
+}
+
 FakeWorkers::FakeWorkers() {
   for (int i = 0; i < 2; ++i) {
     threads_.emplace_back([this] {

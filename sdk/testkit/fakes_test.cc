@@ -194,6 +194,24 @@ TEST_F(FakesTest, AnInterfaceCanBeOfferedAndWithdrawn) {
   EXPECT_FALSE(query_interface<StreamPriority>(&stream));
 }
 
+TEST_F(FakesTest, AnExpiredTimerFiresOnceInTheNextTurn) {
+  struct CountingTask final : Task {
+    void run() noexcept override { ++runs; }
+    int runs = 0;
+  } task;
+  const auto timer = Ref<Timer>::adopt(loop_->make_timer(&task));
+  const uint64_t in_an_hour_ns = loop_->now_ns() + 3'600'000'000'000;
+  timer->arm(in_an_hour_ns);
+  host_.fake_loop().expire_timers();
+  EXPECT_EQ(task.runs, 0);
+  iterate();
+  EXPECT_EQ(task.runs, 1);
+
+  timer->arm(in_an_hour_ns);
+  iterate();
+  EXPECT_EQ(task.runs, 1);
+}
+
 TEST_F(FakesTest, ThrottlesRecordTheirCalls) {
   FakeStorageThrottle storage;
   EXPECT_EQ(storage.admit_large_write(5, 0), 1u);

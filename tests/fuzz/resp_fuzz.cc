@@ -71,7 +71,10 @@ std::string serve(const std::string& bytes, size_t piece) {
   session.reset();
   bool stopped = false;
   context.stop(grey::completion([&stopped](grey::Status) { stopped = true; }));
-  expect(host.fake_loop().run_until([&stopped] { return stopped; }));
+  expect(host.fake_loop().run_until([&stopped] {
+    host.fake_loop().expire_timers();  // stopping waits for the delayed renewal of a used database
+    return stopped;
+  }));
   expect(budget.used() == 0);
   return stream.sent;
 }

@@ -37,6 +37,9 @@ class FakeLoop final : public Service<Loop> {
 
   // Turns until `done()` holds; false if it does not within `timeout_ms` of real time.
   bool run_until(const std::function<bool()>& done, uint64_t timeout_ms = 10'000);
+  // Makes every armed timer fire in the next turn, so that a test need not wait for it. The clock
+  // does not change.
+  void expire_timers();
 
  private:
   friend class FakeTimer;
