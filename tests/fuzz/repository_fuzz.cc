@@ -34,6 +34,7 @@ std::vector<std::string> valid_documents() {
           Envelope().wrap("name", "payload"),
           "2026-03-01T14:05:09.25+01:00",
           "https://a.s3.invalid:443/b/a+%2B/?z=%2b&a",
+          "s3://bucket/a/b/",
           "\xEF\xBB\xBF'" + id + "' \r\n",
           R"({"Version":1,"AccessKeyId":"a","SecretAccessKey":"b","Token":"c"})",
           ("<AResponse><AResult><Credentials><AccessKeyId>a</AccessKeyId><Expiration>"
@@ -56,6 +57,19 @@ void check_urls(const std::string& input) {
   }
 }
 
+void check_s3_url(const std::string& input) {
+  if (!input.starts_with("s3://")) return;
+  try {
+    const S3Location location = parse_s3_url(input);
+    require(!location.bucket.empty());
+    require(location.prefix.empty() || location.prefix.ends_with('/'));
+    require(parse_s3_url("s3://" + location.bucket + "/" + location.prefix).prefix ==
+            location.prefix);
+  } catch (const greyctl::Failure&) {
+    return;
+  }
+}
+
 void check_secrets(const std::string& input) {
   for (const std::string& secret : secrets_in_key_file(input)) require(!secret.empty());
   parse_sts_credentials(input, "A");
@@ -68,6 +82,7 @@ void check_secrets(const std::string& input) {
 
 void check(const std::string& input) {
   check_urls(input);
+  check_s3_url(input);
   check_secrets(input);
   if (const auto manifest = parse_manifest(input)) {
     require(parse_manifest(encode(*manifest)) == manifest);

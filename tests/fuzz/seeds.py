@@ -58,9 +58,20 @@ def resp_inputs() -> list[bytes]:
 
 
 def lua_inputs() -> list[bytes]:
-    """The string literals of the interpreter's tests, most of which are scripts."""
+    """The string literals of the interpreter's tests, most of which are scripts, and two that need escapes."""
     tests = "".join(path.read_text() for path in sorted(TREE.glob("plugins/api_resp/lua/*_test.cc")))
-    return [text.encode() for text in re.findall(r'"([^"\n]*)"', tests) if "(" in text]
+    with_escapes = [b"#!lua flags=no-writes,allow-oom\nreturn 1", rb'["\u00e9\ud83d\ude00"]']
+    return [text.encode() for text in re.findall(r'"([^"\n]*)"', tests) if "(" in text] + with_escapes
+
+
+def jwt_inputs() -> list[bytes]:
+    """Token headers, key sets, and claims that jwt_fuzz.cc appends to those of a valid token."""
+    headers = [{"alg": "ES256", "kid": "k", "typ": "application/at+jwt"}, {"alg": "RS256", "crit": ["a"]}]
+    keys = [{"kty": "RSA", "kid": "a", "alg": "RS256", "use": "sig", "n": "_" * 340, "e": "AQAB"},
+            {"kty": "EC", "key_ops": ["verify"], "crv": "P-256", "x": "A" * 43, "y": "A" * 43}]
+    documents = [*headers, *({"keys": [key]} for key in keys)]
+    claims = [b',"nbf":1.5e0', b',"groups":["a","b"]', b',"groups":"a","sub":""', b',"aud":["other","grey"]']
+    return [json.dumps(document).encode() for document in documents] + claims
 
 
 def sized(data: bytes) -> bytes:
@@ -153,6 +164,8 @@ def inputs(target: str) -> list[bytes]:
         return etcd_inputs()
     if target == "http":
         return http_inputs()
+    if target == "jwt":
+        return jwt_inputs()
     if target == "lua":
         return lua_inputs()
     if target == "service_message":
