@@ -11,6 +11,17 @@ FILES = {
     "config": ["config/grey*.yaml", "kernel/config/testdata/*.yaml"],
     "master_keys": ["tests/sdk/master_keys.txt"],
 }
+# What the example configurations lack: plugin options, aliases and variables.
+CONFIG_WITH_OPTIONS = b"""\
+node:
+  id: ${A}
+plugins:
+  options:
+    http: &shared
+      a.b: [1, "${B}"]
+      c: {d: &size 4MiB, e: *size}
+    resp: *shared
+"""
 OPERATIONS = [
     {"put": {"key": "a", "value": "1", "ttl": "5s"}}, {"get": {"key_base64": "/w=="}}, {"delete": {"key": "a"}},
 ]
@@ -174,4 +185,5 @@ def inputs(target: str) -> list[bytes]:
         return resp_inputs()
     if target == "table_block":  # uncompressed, with the key "a" as its only entry
         return [b"\0\1a" + bytes([0, 9, 1]) + b"a\1" + bytes(7) + b"v" + bytes(4)]
-    return [path.read_bytes() for pattern in FILES.get(target, []) for path in sorted(TREE.glob(pattern))]
+    files = [path.read_bytes() for pattern in FILES.get(target, []) for path in sorted(TREE.glob(pattern))]
+    return [*files, CONFIG_WITH_OPTIONS] if target == "config" else files
