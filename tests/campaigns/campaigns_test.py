@@ -26,6 +26,18 @@ tree = pathlib.Path(sys.argv[1])
 table, runner.LIMIT_S, step.GRACE_S = json.loads(sys.argv[2])
 sys.exit(long.main(sys.argv[3:], [campaign.Campaign(**each) for each in table], tree))
 """
+# Is killed between the start of a step's process and the start of its guard, and prints the former's id.
+KILLED_BEFORE_THE_GUARD = """
+import os, pathlib, signal, subprocess, sys
+import step
+def start_and_die(*arguments, start=subprocess.Popen, **options):
+    process = start(*arguments, **options)
+    print(process.pid, flush=True)
+    os.kill(os.getpid(), signal.SIGKILL)
+subprocess.Popen = start_and_die
+tree = pathlib.Path(sys.argv[1])
+step.Step(sys.argv[2], tree, tree / "build/output")
+"""
 # Until build/go exists, this step has a child that ignores SIGTERM.
 BLOCK = "[ -e build/go ] || { (trap '' TERM; echo $BASHPID >build/p; mv build/p build/child; exec sleep 300) & wait; }"
 
@@ -172,6 +184,13 @@ class Runs(Sandbox):
         (self.build / "go").touch()
         self.run_long("a")
         self.assertIn("attempt\nattempt\n", (self.build / "long-results/a.log").read_text())
+
+    def test_a_step_does_not_run_before_it_is_guarded(self):
+        killed = subprocess.run([sys.executable, "-Sc", KILLED_BEFORE_THE_GUARD, self.tree, note("a")], cwd=HERE,
+                                capture_output=True, text=True, check=False)
+        self.assertEqual(killed.returncode, -signal.SIGKILL, killed.stderr)
+        wait_until(lambda: has_ended(int(killed.stdout)))
+        self.assertEqual(self.calls(), [])
 
     def test_a_malformed_record_counts_as_no_result(self):
         self.add("a", note("a1"))

@@ -11,6 +11,8 @@ POLL_S = 0.02
 GRACE_S = 20.0  # for a test to stop its nodes and remove its mounts
 # Ends the process group $0 once standard input closes, which happens only if the runner is killed.
 GUARD = 'read -r; kill -TERM -- "-$0" && sleep "$1" && kill -KILL -- "-$0"'
+# Runs the command $0 after a line on standard input, or not at all if the runner is killed first.
+GATE = 'read -r && exec bash -euo pipefail -c "$0" </dev/null'
 
 
 class Step:
@@ -19,12 +21,16 @@ class Step:
         self.command = command
         self.output = output
         self.started = time.monotonic()
+        gate, opener = os.pipe()
         with output.open("ab") as file:  # a killed runner leaves the previous attempt's output
             self.process = subprocess.Popen(
-                ["bash", "-euo", "pipefail", "-c", command], cwd=tree, env=os.environ | {"PYTHONUNBUFFERED": "1"},
-                stdin=subprocess.DEVNULL, stdout=file, stderr=file, start_new_session=True)
+                ["bash", "-c", GATE, command], cwd=tree, env=os.environ | {"PYTHONUNBUFFERED": "1"},
+                stdin=gate, stdout=file, stderr=file, start_new_session=True)
         self.guard = subprocess.Popen(["bash", "-c", GUARD, str(self.process.pid), str(GRACE_S)], stdin=subprocess.PIPE,
                                       stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
+        os.write(opener, b"\n")
+        os.close(opener)
+        os.close(gate)
 
     def signal_group(self, number: int) -> bool:
         """Returns whether the group still has a process."""
