@@ -59,15 +59,16 @@ void check_urls(const std::string& input) {
 
 void check_s3_url(const std::string& input) {
   if (!input.starts_with("s3://")) return;
+  S3Location location;
   try {
-    const S3Location location = parse_s3_url(input);
-    require(!location.bucket.empty());
-    require(location.prefix.empty() || location.prefix.ends_with('/'));
-    require(parse_s3_url("s3://" + location.bucket + "/" + location.prefix).prefix ==
-            location.prefix);
+    location = parse_s3_url(input);
   } catch (const greyctl::Failure&) {
     return;
   }
+  require(!location.bucket.empty());
+  require(location.prefix.empty() || location.prefix.ends_with('/'));
+  const S3Location again = parse_s3_url("s3://" + location.bucket + "/" + location.prefix);
+  require(again.bucket == location.bucket && again.prefix == location.prefix);
 }
 
 void check_secrets(const std::string& input) {
