@@ -147,9 +147,10 @@ def key_entries() -> list[Entry]:
                 redis(name, "most keys", lambda _: [f"m{number}" for number in most(7)])]
 
     def move(name: str) -> Entry:
-        return sequence(name, "large values", lambda number: [[name, scratch_key(number), f"moved/{number}"],
-                                                              [name, f"moved/{number}", scratch_key(number)]],
-                        depth=4, variants=SCRATCH_KEYS, needs=(SCRATCH,), destroys=True, tolerated="^ERR no such key")
+        """Either direction counts as progress, for the reason given at PERSIST."""
+        return series(name, "large values", lambda number: [[name, scratch_key(number), f"moved/{number}"],
+                                                            [name, f"moved/{number}", scratch_key(number)]],
+                      depth=4, variants=SCRATCH_KEYS, needs=(SCRATCH,), destroys=True, tolerated="^ERR no such key")
 
     return [
         *on_keys("DEL", True), *on_keys("UNLINK", True), *on_keys("EXISTS", False), *on_keys("TOUCH", False),
