@@ -14,6 +14,7 @@
 #include "admin/dispatcher.h"
 #include "cluster/job_view.h"
 #include "cluster/scheduler.h"
+#include "control/membership.h"
 #include "runtime/component.h"
 
 namespace grey::kv {
