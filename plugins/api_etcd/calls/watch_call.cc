@@ -49,13 +49,15 @@ struct WatchCall::Watcher final : KvVersionedWatcher {
 };
 
 WatchCall::WatchCall(CallSetting setting, RpcChannel* channel)
-    : RpcCall(std::move(setting), channel) {}
+    : RpcCall(std::move(setting), channel),
+      loop_load_(query_interface<LoopLoad>(RpcCall::setting().loop)) {}
 
 WatchCall::~WatchCall() = default;
 
 // Nothing is charged from now on, but a stream that is not read can keep the call for long.
 void WatchCall::closed() {
   progress_timer_ = {};
+  resume_timer_ = {};
   watchers_.clear();
   paused_ = {};
   requests_.clear();
@@ -113,6 +115,23 @@ void WatchCall::end_request() {
   if (!is_open()) return;
   dequeue(requests_.front().size() + kQueuedRequestOverheadBytes);
   requests_.pop_front();
+  if (!requests_.empty() && loop_load_ && loop_load_->has_client_time() == 0)
+    wait_for_next_iteration();
+}
+
+// The backlogs of many streams could otherwise delay heartbeats. A stream still serves one request
+// in each iteration, so other clients cannot starve it.
+void WatchCall::wait_for_next_iteration() {
+  is_busy_ = true;
+  Loop* loop = setting().loop;
+  if (!resume_timer_) resume_timer_ = Ref<Timer>::adopt(loop->make_timer(&resume_task_));
+  resume_timer_->arm(loop->now_ns() + 1);
+}
+
+void WatchCall::resume_requests() {
+  const auto alive = shared_from_this();
+  is_busy_ = false;
+  serve_requests();
 }
 
 void WatchCall::create(std::string_view request) {
@@ -335,10 +354,7 @@ void WatchCall::writable() {
 
 void WatchCall::tick() {
   if (waits_for_memory_) shared_events().resume_waiters();
-  if (std::exchange(retries_, false)) {
-    is_busy_ = false;
-    serve_requests();
-  }
+  if (std::exchange(retries_, false)) resume_requests();
   const uint64_t now_ns = setting().loop->now_ns();
   for (const auto& [id, watcher] : watchers_) {
     if (setting().needs_leader && watcher->watch->silent_ms() > kLeaderlessMs)

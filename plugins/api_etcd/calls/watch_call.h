@@ -12,6 +12,8 @@
 #include "calls/paused_watches.h"
 #include "calls/rpc_call.h"
 #include "calls/shared_events.h"
+#include "grey/glue/plugin.h"
+#include "grey/host_load.h"
 
 namespace grey::etcd {
 
@@ -33,6 +35,8 @@ class WatchCall final : public RpcCall, private Task {
   void closed() override;
   void serve_requests();
   void end_request();
+  void wait_for_next_iteration();
+  void resume_requests();
   void finish_if_exhausted();
   void create(std::string_view request);
   void refuse_watch(const std::string& reason);
@@ -63,12 +67,16 @@ class WatchCall final : public RpcCall, private Task {
   // Requests take effect in order, so they wait while a watch opens.
   std::list<std::string> requests_;
   bool retries_ = false;  // the first request was refused for the moment, and waits for tick()
-  bool is_busy_ = false;  // with the first request
+  bool is_busy_ = false;  // with the first request, or it waits for the next loop iteration
   bool waits_for_memory_ = false;
   bool has_input_ended_ = false;
   bool has_lost_watch_ = false;  // to a compaction
   int64_t next_id_ = 0;
   int64_t revision_ = 0;  // the highest that the stream has seen
+
+  const Ref<LoopLoad> loop_load_;  // null if the host has none
+  FunctionTask resume_task_{[this] { resume_requests(); }};
+  Ref<Timer> resume_timer_;
 
   // Of the progress requests: what the response must reach, and until when it is tried.
   int64_t wanted_progress_ = 0;

@@ -1,11 +1,56 @@
 #include "calls/watch_call.h"
 
+#include "grey/testkit/fake_load.h"
 #include "testing/session_fixture.h"
 
 namespace grey::etcd {
 namespace {
 
 class WatchTest : public SessionFixture {};
+
+class WatchBacklogTest : public SessionFixture {
+ protected:
+  WatchBacklogTest() { loop().offer(&load); }
+
+  // Two watches are open. Three cancellations wait for the service to open a third.
+  Http2Call& stream_with_backlog() {
+    Http2Call& call = created(created(grpc.watch("a")).send(create_watch("b")));
+    holds_service = true;
+    call.send(create_watch("c")).send(cancel_watch(0)).send(cancel_watch(1)).send(cancel_watch(2));
+    settle();
+    return call;
+  }
+
+  testkit::FakeLoopLoad load;
+};
+
+TEST_F(WatchBacklogTest, IsServedAtOnceWhileClientsHaveTime) {
+  stream_with_backlog();
+  service.watches.back()->step();
+  EXPECT_TRUE(service.watches.empty());
+}
+
+TEST_F(WatchBacklogTest, GetsOneRequestPerIterationWithoutTime) {
+  Http2Call& call = stream_with_backlog();
+  load.has_time = false;
+  service.watches.back()->step();
+  for (size_t open = 3; open > 0; --open) {
+    ASSERT_EQ(service.watches.size(), open);
+    loop().run_once();
+  }
+  EXPECT_EQ(responses(call),
+            (Lines{"2@1 created", "0@1 canceled", "1@1 canceled", "2@1 canceled"}));
+}
+
+TEST_F(WatchBacklogTest, EndsWithItsConnection) {
+  stream_with_backlog();
+  load.has_time = false;
+  service.watches.back()->step();
+  ASSERT_EQ(service.watches.size(), 3U);
+  grpc.disconnect();
+  settle();
+  EXPECT_TRUE(service.watches.empty());
+}
 
 TEST_F(WatchTest, RequestsTakeEffectInOrder) {
   holds_service = true;

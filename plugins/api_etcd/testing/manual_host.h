@@ -9,11 +9,12 @@
 #include <list>
 
 #include "grey/host.h"
+#include "grey/testkit/extensible.h"
 #include "grey/testkit/fake_net.h"
 
 namespace grey::etcd {
 
-class ManualLoop final : public testkit::Service<Loop> {
+class ManualLoop final : public testkit::Extensible<Loop> {
  public:
   uint32_t index() noexcept override { return 0; }
   bool is_current() noexcept override { return true; }
