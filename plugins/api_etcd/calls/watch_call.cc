@@ -128,8 +128,13 @@ void WatchCall::wait_for_next_iteration() {
   resume_timer_->arm(loop->now_ns() + 1);
 }
 
+// Timers run early in an iteration, where a backlog would take the time of all other clients.
+void WatchCall::resume_after_other_clients() {
+  auto resume = [this, alive = shared_from_this()] { resume_requests(); };
+  setting().loop->defer(TurnPhase::step, new OnceTask(std::move(resume)));
+}
+
 void WatchCall::resume_requests() {
-  const auto alive = shared_from_this();
   is_busy_ = false;
   serve_requests();
 }

@@ -36,6 +36,7 @@ class WatchCall final : public RpcCall, private Task {
   void serve_requests();
   void end_request();
   void wait_for_next_iteration();
+  void resume_after_other_clients();
   void resume_requests();
   void finish_if_exhausted();
   void create(std::string_view request);
@@ -75,7 +76,7 @@ class WatchCall final : public RpcCall, private Task {
   int64_t revision_ = 0;  // the highest that the stream has seen
 
   const Ref<LoopLoad> loop_load_;  // null if the host has none
-  FunctionTask resume_task_{[this] { resume_requests(); }};
+  FunctionTask resume_task_{[this] { resume_after_other_clients(); }};
   Ref<Timer> resume_timer_;
 
   // Of the progress requests: what the response must reach, and until when it is tried.

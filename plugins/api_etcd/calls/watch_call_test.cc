@@ -42,6 +42,18 @@ TEST_F(WatchBacklogTest, GetsOneRequestPerIterationWithoutTime) {
             (Lines{"2@1 created", "0@1 canceled", "1@1 canceled", "2@1 canceled"}));
 }
 
+TEST_F(WatchBacklogTest, ContinuesAfterOtherClients) {
+  stream_with_backlog();
+  load.has_time = false;
+  service.watches.back()->step();
+  size_t open_meanwhile = 0;
+  FunctionTask other_client([&] { open_meanwhile = service.watches.size(); });
+  loop().defer(TurnPhase::step, &other_client);
+  loop().run_once();
+  EXPECT_EQ(open_meanwhile, 3U);
+  EXPECT_EQ(service.watches.size(), 2U);
+}
+
 TEST_F(WatchBacklogTest, EndsWithItsConnection) {
   stream_with_backlog();
   load.has_time = false;
