@@ -1,3 +1,6 @@
+#include <algorithm>
+
+#include "grey/testkit/fake_load.h"
 #include "testing/session_fixture.h"
 
 namespace grey::etcd {
@@ -29,6 +32,52 @@ TEST_F(Http1Test, PipelinedRequestsAreServedOneByOne) {
   service.respond();
   EXPECT_EQ(outcome(second), std::string("200 ") + kOnlyHeader);
   EXPECT_FALSE(client.is_connected());
+}
+
+class Http1PipelineTest : public SessionFixture {
+ protected:
+  static constexpr int kRequests = 5;
+
+  Http1PipelineTest() { loop().offer(&load); }
+
+  // The requests need no service, so each response is ready at once.
+  Http1Client& deliver_pipeline() {
+    auto& client = connect<Http1Client>();
+    for (int i = 0; i < kRequests; ++i) {
+      client.expect();
+      client.write("GET /version HTTP/1.1\r\n\r\n");
+    }
+    client.deliver();
+    return client;
+  }
+  auto responses_after_iteration(Http1Client* client) {
+    loop().run_once();
+    client->transfer();
+    return std::ranges::count(client->replies, 200U, &Reply::http_status);
+  }
+
+  testkit::FakeLoopLoad load;
+};
+
+TEST_F(Http1PipelineTest, IsServedAtOnceWhileClientsHaveTime) {
+  EXPECT_EQ(responses_after_iteration(&deliver_pipeline()), kRequests);
+}
+
+TEST_F(Http1PipelineTest, GetsOneResponsePerIterationWithoutTime) {
+  load.has_time = false;
+  Http1Client& client = deliver_pipeline();
+  for (int served = 1; served <= kRequests; ++served) {
+    ASSERT_EQ(responses_after_iteration(&client), served);
+  }
+}
+
+TEST_F(Http1PipelineTest, EndsWithItsConnection) {
+  load.has_time = false;
+  Http1Client& client = deliver_pipeline();
+  ASSERT_EQ(responses_after_iteration(&client), 1);
+  client.disconnect();
+  settle();
+  EXPECT_EQ(used_bytes(), 0U);
 }
 
 TEST_F(Http1Test, StatusCodes) {

@@ -93,12 +93,19 @@ bool Session::half_closed() {
 void Session::wake() {
   if (waking_ || !stream()) return;
   waking_ = shared_from_this();
-  loop()->defer(TurnPhase::log, this);
+  must_yield() ? loop()->post(this) : loop()->defer(TurnPhase::log, this);
+}
+
+// A flush can start the next pipelined request, whose response needs another flush. Only the first
+// flush of an iteration is guaranteed, so that many such connections cannot delay heartbeats.
+bool Session::must_yield() {
+  return flushed_ns_ == loop()->now_ns() && loop_load_ && loop_load_->has_client_time() == 0;
 }
 
 void Session::run() noexcept {
   const std::shared_ptr<ServerSession> self = std::move(waking_);
   if (!stream() || !protocol_) return;
+  flushed_ns_ = loop()->now_ns();
   const uint64_t written_bytes = client_.written_bytes();
   const bool stays_open = protocol_->flush();
   const bool has_progressed = client_.written_bytes() != written_bytes;

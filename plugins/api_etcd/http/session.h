@@ -29,6 +29,7 @@ class Session final : public ServerSession, private Task {
   void parse_postponed();
   void resume_parsing();
   void wake();
+  bool must_yield();
   void run() noexcept override;
   void flush_again(bool has_progressed);
   bool should_use_another_node();
@@ -43,6 +44,7 @@ class Session final : public ServerSession, private Task {
   std::unique_ptr<Protocol> protocol_;     // once the version is known
   std::shared_ptr<ServerSession> waking_;  // itself, until run()
   const uint64_t opened_ns_;
+  uint64_t flushed_ns_ = 0;  // identifies the loop iteration of the last run()
   bool is_http2_ = false;
   bool holds_input_ = false;  // because the client does not read
   uint64_t received_bytes_ = 0;
