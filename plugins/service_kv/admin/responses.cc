@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "grey/common/client_identity.h"
 #include "grey/kv_access.h"
 #include "grey/kv_versioned.h"
 

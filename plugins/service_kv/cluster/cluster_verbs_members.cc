@@ -11,6 +11,7 @@
 #include "control/membership.h"
 #include "control/quorum_check.h"
 #include "control/what_if.h"
+#include "layout/placement.h"
 
 namespace grey::kv {
 namespace {
