@@ -89,7 +89,7 @@ bool Session::half_closed() {
   return protocol_ && protocol_->input_ended();
 }
 
-// After the responses of this loop iteration, so that they share a write.
+// After the responses of this loop iteration, so that they share a write, or else in the next one.
 void Session::wake() {
   if (waking_ || !stream()) return;
   waking_ = shared_from_this();

@@ -8,7 +8,8 @@
 // except that one attempt of any size fits. The oldest active write never waits, because a younger
 // one of its connection may have a turn and be waiting for the oldest one's memory.
 //
-// A second instance paces the first attempts of large commands, by their size.
+// Other instances pace single attempts: the first ones of large commands, by their size, and the
+// repeated revocations that are too cheap to wait for other large writes.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_QUEUE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_QUEUE_H_
 

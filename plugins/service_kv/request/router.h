@@ -114,6 +114,7 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   ListingQueue* listings() { return &listings_; }
   LargeWriteQueue* large_writes() { return &large_writes_; }
   LargeWriteQueue* large_commands() { return &large_commands_; }
+  LargeWriteQueue* cheap_revocations() { return &cheap_revocations_; }
   // How many groups here have operations that are not answered, of whomever, and how many nodes'
   // answers wait for their link.
   uint64_t in_hand() const;
@@ -254,9 +255,11 @@ class Router final : public RouteHost, private PeerObserver, private Task {
   TopologyWait topology_wait_{&calls_};
   TxnResolver resolver_{&calls_};
   LeaseCalls lease_calls_{&calls_};
+  static constexpr uint64_t kCheapRevocationsInFlightBytes = 8 << 20;
   LargeWriteQueue large_writes_{&calls_, [this] { return shared_->rewrites.limit(); }};
   LargeWriteQueue large_commands_{
       &calls_, [this] { return shared_->rewrites.limit() / shared_->host->loop_count(); }};
+  LargeWriteQueue cheap_revocations_{&calls_, [] { return kCheapRevocationsInFlightBytes; }};
   std::map<uint64_t, std::string> undecided_messages_;  // by group
 
   uint32_t routes_stopping_ = 0;

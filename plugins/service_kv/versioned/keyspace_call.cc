@@ -106,21 +106,21 @@ class KeyspaceAttempts {
     co_return co_await granted;
   }
 
-  // A burst of these would keep the leader's log from syncing for longer than an election timeout.
-  // Repeated attempts are already paced by their allowance.
-  bool is_first_attempt_of_large_command() const {
-    constexpr uint64_t kLargeCommandBytes = 1 << 20;
-    return head_.writes && call_.takes_turns && !place_ && bytes_ >= kLargeCommandBytes;
+  bool needs_attempt_turn() const {
+    return is_first_attempt_of_large_command() || is_cheap_repeated_revocation();
   }
 
   // The result's memory must be reserved already, so that no turn ever waits for memory. The turn
-  // lasts until end_command_turn(). False: it has not come in time.
-  Async<bool> take_command_turn() {
-    command_place_.emplace(router_->large_commands(), root());
-    return command_place_->take_turn(
-        bytes_, large_write_wait_limit_ns(router_->calls()->now_ns(), call_.deadline_ns));
+  // lasts until end_attempt_turn(). False: it has not come in time.
+  Async<bool> take_attempt_turn() {
+    const bool is_command = is_first_attempt_of_large_command();
+    attempt_place_.emplace(is_command ? router_->large_commands() : router_->cheap_revocations(),
+                           root());
+    return attempt_place_->take_turn(
+        is_command ? bytes_ : call_.limits.allowance_bytes,
+        large_write_wait_limit_ns(router_->calls()->now_ns(), call_.deadline_ns));
   }
-  void end_command_turn() { command_place_.reset(); }
+  void end_attempt_turn() { attempt_place_.reset(); }
 
   Async<ShardReply> send() {
     const ByteView key = view_of(head_.root);
@@ -153,6 +153,19 @@ class KeyspaceAttempts {
   }
 
  private:
+  // A burst of these would keep the leader's log from syncing for longer than an election timeout.
+  // Repeated attempts are already paced by their allowance.
+  bool is_first_attempt_of_large_command() const {
+    constexpr uint64_t kLargeCommandBytes = 1 << 20;
+    return head_.writes && call_.takes_turns && !place_ && bytes_ >= kLargeCommandBytes;
+  }
+
+  // Thousands of these would wait at the leader, in front of the oldest write's next attempt.
+  bool is_cheap_repeated_revocation() const {
+    return head_.verb == KvVersionedVerb::revoke && place_ &&
+           !needs_turn(call_.limits.allowance_bytes);
+  }
+
   // An attempt at a range reads a whole page, however small its allowance is. A revocation scans
   // as many keys as its allowance permits.
   bool needs_turn(uint64_t allowance_bytes) const {
@@ -191,7 +204,7 @@ class KeyspaceAttempts {
   const OperationKind kind_;
   const uint64_t bytes_;
   std::optional<LargeWriteQueue::Place> place_;
-  std::optional<LargeWriteQueue::Place> command_place_;
+  std::optional<LargeWriteQueue::Place> attempt_place_;
   ResultMemory memory_;
   uint64_t allowance_bytes_ = UINT64_MAX;
   std::optional<uint64_t> missing_bytes_;
@@ -223,12 +236,12 @@ Async<> run_keyspace_call(Router* router, KeyspaceCall call, KeyspaceDone done) 
       const bool is_granted = co_await attempts.reserve(*bytes);
       if (!is_granted) co_return fail(KvCode::busy, kNoResultMemory);
     }
-    if (attempts.is_first_attempt_of_large_command()) {
-      const bool has_turn = co_await attempts.take_command_turn();
+    if (attempts.needs_attempt_turn()) {
+      const bool has_turn = co_await attempts.take_attempt_turn();
       if (!has_turn) co_return fail_without_turn();
     }
     const ShardReply sent = co_await attempts.send();
-    attempts.end_command_turn();
+    attempts.end_attempt_turn();
     if (sent->code == kOverAllowance && sent->is_write()) {
       const bool has_turn = co_await attempts.prepare_larger_write(sent->wanted_allowance);
       if (has_turn) continue;

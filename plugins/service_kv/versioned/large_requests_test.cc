@@ -46,6 +46,15 @@ struct LargeRequestTest : KeyspaceFixture {
       ASSERT_EQ(count(std::min(key, end), ops::kNoEnd, revision), listed) << i;
     }
   }
+
+  // As a new client.
+  void submit(const KvVersionedOperation& operation, KeyspaceResponse* response) {
+    const uint64_t deadline_ns = world.now_ns + 30'000'000'000;
+    const KvVersionedRequest request{sizeof(request), 0, view_of("k"), &operation, 1, {},
+                                     deadline_ns};
+    sign_in("");
+    query_interface<KvVersioned>(caller.get())->submit(entry().loop(), &request, response);
+  }
 };
 
 TEST_F(LargeRequestTest, ACountMatchesTheListAtEveryRevision) {
@@ -147,14 +156,6 @@ struct EraseBurstTest : LargeRequestTest {
     for (KeyspaceResponse& response : burst) submit(erase_all, &response);
   }
 
-  // As a new client.
-  void submit(const KvVersionedOperation& operation, KeyspaceResponse* response) {
-    const uint64_t deadline_ns = world.now_ns + 30'000'000'000;
-    const KvVersionedRequest request{sizeof(request), 0, view_of("k"), &operation, 1, {},
-                                     deadline_ns};
-    sign_in("");
-    query_interface<KvVersioned>(caller.get())->submit(entry().loop(), &request, response);
-  }
   size_t finished() const {
     return std::ranges::count_if(burst, [](const auto& each) { return each.code.has_value(); });
   }
@@ -181,6 +182,22 @@ TEST_F(EraseBurstTest, ARepeatedWriteOfOneKeyDoesNotWaitForTheBurst) {
   EXPECT_EQ(single.code, KvCode::ok);
   EXPECT_LT(finished(), burst.size() / 2);
   EXPECT_TRUE(finish_burst());
+}
+
+TEST_F(LargeRequestTest, TheOldestOfManyLargeRevocationsDoesNotWaitForAllRepeats) {
+  start();
+  must(ops::verb(ops::Verb::grant, 600'000, 7));
+  fill(9000, "", 7);  // too many for the second attempt
+  const size_t entries_before = decree.groups[1].committed.size();
+  std::deque<KeyspaceResponse> burst(400);
+  for (KeyspaceResponse& response : burst) submit(ops::verb(ops::Verb::revoke, 0, 7), &response);
+  ASSERT_TRUE(world.run_until([&burst] { return burst.front().code.has_value(); }));
+  // All first attempts may precede it, but only a few of the second ones.
+  EXPECT_LT(decree.groups[1].committed.size() - entries_before, burst.size() * 7 / 4);
+  for (const KeyspaceResponse& response : burst) {
+    ASSERT_TRUE(world.run_until([&response] { return response.code.has_value(); }));
+    EXPECT_EQ(response.code, &response == &burst.front() ? KvCode::ok : kNoKeyspaceLease);
+  }
 }
 
 TEST_F(LargeRequestTest, ALeaseListsMoreKeysThanOneEntryCan) {
