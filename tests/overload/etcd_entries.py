@@ -338,7 +338,8 @@ def other_entries() -> list[Entry]:
           for method in ("Cluster/MemberList", "Maintenance/Status", "Maintenance/Alarm", "Maintenance/Defragment",
                          "Auth/AuthStatus")),
         # The gateway refuses each at once, so nothing but the loop's time paces a connection.
-        as_json("KV/Range", "long pipeline of malformed requests", lambda _: b"[", depth=4096, error="^3 "),
+        as_json("KV/Range", "long pipeline of malformed requests", lambda _: b"[", depth=4096,
+                error="^3 a message must be a JSON object"),
         *(grpc("Maintenance/Snapshot", form, lambda _: {}, depth=64, needs=(LARGE, LEASES), read_delay_s=delay_s)
           for form, delay_s in (("large values", 0), ("unread", UNREAD_S))),
         grpc("Auth/Authenticate", "long password", lambda _: {"name": "user", "password": large_value()}, depth=16,
