@@ -9,6 +9,7 @@ import threading
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import cached_property
 from time import monotonic, sleep
 
 Responder = Callable[[socket.socket], None]
@@ -28,6 +29,11 @@ class Seen:
         return re.match(pattern, self.head) is not None
 
     @property
+    def body_size(self) -> int:
+        found = re.search(r"\r\nContent-Length: (\d+)", self.head, re.IGNORECASE)
+        return int(found[1]) if found else 0
+
+    @cached_property
     def session(self) -> tuple[str, int] | None:
         found = re.search(r"Grey-Client-Id: (\w+)\r\nGrey-Serial: (\d+)", self.head)
         return (found[1], int(found[2])) if found else None
@@ -120,17 +126,21 @@ class FaultProxy:
 
     def _relay_requests(self, client: socket.socket, node: socket.socket, drops: threading.Event) -> None:
         action: Action = FORWARD
+        unread = 0  # the rest of a refused request's body, which can arrive together with the next request
         while data := self._receive(client):
+            data, unread = data[unread:], max(unread - len(data), 0)
             if data.startswith(b"GET /healthz"):
                 action = FORWARD
             elif re.match(rb"[A-Z]+ /v1/", data):
                 while b"\r\n\r\n" not in data and (more := client.recv(1 << 16)):
                     data += more  # a long head arrives in pieces
-                self.seen.append(seen := Seen(data.partition(b"\r\n\r\n")[0].decode(), monotonic(), client))
+                head, _, body = data.partition(b"\r\n\r\n")
+                self.seen.append(seen := Seen(head.decode(), monotonic(), client))
                 action = self.rule(seen)
                 if action == DROP_RESPONSE:
                     drops.set()
                 elif callable(action):
+                    unread = max(seen.body_size - len(body), 0)
                     action(client)
             if not callable(action) and not self.is_silent and client not in self._frozen:
                 node.sendall(data)
