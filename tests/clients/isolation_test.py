@@ -2,9 +2,10 @@
 import json
 import threading
 import time
+from contextlib import suppress
 
 from fault_proxy import DROP_RESPONSE, FORWARD, FaultProxy, refuse
-from fixture import ClientTest, scenario
+from fixture import ClientTest, Run, scenario
 from remote import PATIENCE_S, Op, Raised
 from scenarios_test import STARTING, eventually, open_connections, take
 
@@ -29,11 +30,15 @@ def succeeds(call, *arguments, **options):
     return True
 
 
-def stalls(call, *arguments):
-    """Makes the call. Returns whether it took so long that the client may rightly have left the endpoint."""
+class StallError(Exception):
+    """A call took so long that the client may rightly have left its endpoint."""
+
+
+def put_promptly(client, key):
     began = time.monotonic()
-    call(*arguments)
-    return time.monotonic() - began >= NODE_TIMEOUT_S
+    client.put(key, "")
+    if time.monotonic() - began >= NODE_TIMEOUT_S:
+        raise StallError
 
 
 def is_open(seen):
@@ -102,6 +107,12 @@ class LostShards(ClientTest):
     @scenario
     def test_refused_calls_neither_delay_nor_move_the_others(self, run):
         run.enter_context(self.one_client_at_a_time)
+        for number in range(3):  # a busy disk can stall a write too
+            with suppress(StallError), Run(run.driver, f"refused-calls-{number}", self.cluster) as attempt:
+                return self.write_beside_refused_calls(attempt)
+        return self.fail("a write was delayed in every attempt")
+
+    def write_beside_refused_calls(self, run):
         spare, lost = second_proxy(self, run), f"{run.name}/lost"
         client = run.connect([run.proxy.endpoint, spare.endpoint], timeout=2 * PATIENCE_S)
         client.get(run.name)
@@ -113,14 +124,13 @@ class LostShards(ClientTest):
         # Few callers come first, because a pool that is full may close any connection.
         stuck = [client.start("incr", lost) for _ in range(4)]
         eventually(lambda: len({seen.session for seen in spare.seen}) == len(stuck))
-        has_stalled = stalls(client.put, run.name, "")
-        self.assertTrue(has_stalled or is_open(warm))
+        put_promptly(client, run.name)
+        self.assertTrue(is_open(warm))
         stuck += [client.start("incr", lost) for _ in range(CALLERS - len(stuck))]
         eventually(lambda: len({seen.session for seen in spare.seen}) == CALLERS)
         for _ in range(70):
-            has_stalled |= stalls(client.put, f"{{{lost}}}/same-sessions", "")
-            if not has_stalled:
-                self.assertEqual(spare.requests("PUT"), [])
+            put_promptly(client, f"{{{lost}}}/same-sessions")
+        self.assertEqual(spare.requests("PUT"), [])
         run.proxy.script("POST", *[DROP_RESPONSE] * 8)
         spare.script("")
         self.assertEqual(sorted(each.result(PATIENCE_S) for each in stuck), list(range(2, CALLERS + 2)))
