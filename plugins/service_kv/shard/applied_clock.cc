@@ -65,7 +65,7 @@ Status AppliedClock::load() {
   Lookup found;
   Status status = batch_->lookup(clock_key(), UINT64_MAX, &found);
   ShardTime now = 0;
-  if (status.ok() && found.exists) status = decode_clock(view_of(found.value), &now);
+  if (status.ok() && found.exists) status = decode_clock(found.value.view(), &now);
   if (status.ok()) set(now);
   return status;
 }

@@ -46,7 +46,7 @@ Status AppliedHistory::entry_begins(const CommittedEntry& entry, uint64_t revisi
   if (!known_) {
     Lookup found;
     Status status = batch_->lookup(history_table_key(), UINT64_MAX, &found);
-    if (status.ok() && found.exists) status = decode_history_table(view_of(found.value), &table_);
+    if (status.ok() && found.exists) status = decode_history_table(found.value.view(), &table_);
     if (!status.ok()) return status;
     known_ = true;
   }

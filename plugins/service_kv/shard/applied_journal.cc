@@ -40,7 +40,7 @@ Status AppliedJournal::entry_begins(const CommittedEntry& entry, uint64_t revisi
   if (!known_) {
     Lookup found;
     Status status = batch_->lookup(journal_table_key(), UINT64_MAX, &found);
-    if (status.ok() && found.exists) status = decode_journal_table(view_of(found.value), &table_);
+    if (status.ok() && found.exists) status = decode_journal_table(found.value.view(), &table_);
     if (!status.ok()) return status;
     known_ = true;
   }

@@ -25,7 +25,7 @@ class HeadSink final : public ValueSink {
  public:
   HeadSink(uint64_t most, Lookup* out) : most_(most), out_(out) {}
   void value(ByteView value) noexcept override {
-    out_->value.assign(text_of(value).substr(0, most_));
+    out_->value = Buffer::copy_of(text_of(value).substr(0, most_));
     out_->size = value.size;
   }
 
@@ -129,7 +129,7 @@ Status ApplyBatch::lookup(std::string key, uint64_t least, uint64_t most, Lookup
   }
   out->exists = true;
   out->size = head->second.size;
-  out->value = head->second.value.substr(0, least);
+  out->value = head->second.value.slice(0, least);
   return ok_status();
 }
 
@@ -149,8 +149,9 @@ Status ApplyBatch::read_engine(Lookup* out) {
 
 void ApplyBatch::remember_head(const Lookup& lookup) {
   if (lookup.size < kLargeRecordBytes || large_heads_.size() == kRememberedHeads) return;
-  large_heads_[lookup.key] = {
-      .key = {}, .size = lookup.size, .value = lookup.value.substr(0, kRememberedHeadBytes)};
+  // A slice would keep the whole value in memory.
+  Buffer head = Buffer::copy_of(lookup.value.text().substr(0, kRememberedHeadBytes));
+  large_heads_[lookup.key] = {.key = {}, .size = lookup.size, .value = std::move(head)};
 }
 
 Status ApplyBatch::scan(const ScanSpan& span, ScannedRecords* out) {
@@ -219,7 +220,7 @@ bool ApplyBatch::find_prefetched(Lookup* out) const {
   if (head.value.size() < std::min(out->most, head.size)) return false;
   out->exists = head.exists;
   out->size = head.size;
-  out->value = head.value.substr(0, out->most);
+  out->value = head.value.slice(0, std::min(out->most, head.value.size()));
   return true;
 }
 

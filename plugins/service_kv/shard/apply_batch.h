@@ -30,7 +30,7 @@ struct Lookup {
   uint64_t most = 0;
   bool exists = false;
   uint64_t size = 0;  // of the whole record
-  std::string value;
+  Buffer value;       // shared, because an entry looks a large value up again after its fetch
 };
 
 // Combines the results of an entry's lookups: the first error, or else would_block if any gave it.

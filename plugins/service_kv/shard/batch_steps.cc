@@ -28,7 +28,7 @@ Buffer encode_held_state(const HeldState& state) {
     writer.number(key.timer);
     write_optional_lease(key.lease, &writer);
     writer.number(key.value_size);
-    writer.text(key.head);
+    writer.text(key.head.text());
   }
   for (const bool fresh : state.fresh) writer.number(static_cast<uint8_t>(fresh));
   return Buffer::copy_of(view_of(bytes));
@@ -46,7 +46,7 @@ Status read_held_state(const ApplyContext& context, const TxnPart& part, const L
     const uint64_t most =
         replies ? std::clamp(budget, kAlwaysHeldValueBytes, kMaxHeldValueBytes) : 0;
     reads.add(context.keys->read(view_of(claim.key), most, most, &key));
-    if (key.value_size > most) key.head.clear();
+    if (key.value_size > most) key.head = {};
     budget -= std::min<uint64_t>(budget, key.head.size());
     bool alive = true;
     if (key.lease != kNoLease) reads.add(context.keys->read_lease_alive(key.lease, &alive));
@@ -92,7 +92,7 @@ bool decode_held_state(ByteView bytes, HeldState* out) {
     key.timer = reader.number<uint64_t>();
     key.lease = read_optional_lease(&reader);
     key.value_size = reader.number<uint64_t>();
-    key.head = reader.text();
+    key.head = Buffer::copy_of(reader.bytes());
   }
   while (reader.ok() && reader.remaining() != 0)
     out->fresh.push_back(reader.number<uint8_t>() != 0);

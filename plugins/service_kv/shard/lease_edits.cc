@@ -7,7 +7,7 @@ Status LeaseEdits::load() {
   Lookup found;
   Reads reads;
   if (reads.add(batch_->lookup(lease_count_key(), UINT64_MAX, &found)) && found.exists) {
-    reads.add(decode_lease_count(view_of(found.value), &count_));
+    reads.add(decode_lease_count(found.value.view(), &count_));
   }
   for (auto& [id, edit] : leases_) {
     reads.add(keys_->read_lease(id, &edit.stored));

@@ -24,7 +24,7 @@ Status Sessions::load() {
   Status status = batch_->lookup(session_table_key(), UINT64_MAX, &found);
   if (!status.ok()) return status;
   table_ = SessionTable{};
-  if (found.exists) status = decode_session_table(view_of(found.value), &table_);
+  if (found.exists) status = decode_session_table(found.value.view(), &table_);
   loaded_ = status.ok();
   return status;
 }
@@ -142,7 +142,7 @@ Status Sessions::find(const ClientId& id, Client* out) {
     if (!status.ok()) return status;
     if (!found.exists) continue;
     out->generation = generation;
-    return decode_session_record(view_of(found.value), &out->record);
+    return decode_session_record(found.value.view(), &out->record);
   }
   return ok_status();
 }
@@ -155,12 +155,13 @@ Status Sessions::admit(const CommandSession& tag, Client* client) {
   Lookup found;
   const Status status = batch_->lookup(client->names_key, kMaxBucketBytes, &found);
   if (!status.ok()) return status;
-  if (knows_name(found.value, name.name)) {
+  const std::string bucket(found.value.text());
+  if (knows_name(bucket, name.name)) {
     GREY_MARK("session: a client that was forgotten is told so");
     client->record.floor = std::max(tag.serial, tag.serial + kSessionWindow - 1);
     client->names_key.clear();
   } else {
-    client->names = add_name(found.value, name.name);
+    client->names = add_name(bucket, name.name);
   }
   return status;
 }

@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "shard/apply_batch.h"
 #include "shard/txn_steps.h"
 #include "testing/state_machine_fixture.h"
 
@@ -106,6 +107,33 @@ TEST_F(PrefetchTest, ATransactionRereadsAValueThatWasKeptOnlyInPart) {
   apply();
   EXPECT_EQ(value_of("2"), "new");
   EXPECT_THAT(rounds, ::testing::ElementsAre(3, 1));
+}
+
+struct FetchCounter final : BatchOwner {
+  void batch_fetched() override { ++fetches; }
+  void batch_ended(Status /*status*/) override { ADD_FAILURE(); }
+  void batch_cancelled() override { ADD_FAILURE(); }
+  int fetches = 0;
+};
+
+TEST_F(PrefetchTest, LookupsShareAFetchedValueInsteadOfCopyingIt) {
+  storage.holds_gets = false;
+  EngineCalls calls(loop(), &storage, 1);
+  FetchCounter owner;
+  ApplyBatch batch(&calls, &owner);
+  const std::string key = static_cast<char>(kDataPrefix) + std::string("large");
+  Lookup first;
+  Lookup second;
+  batch.begin(0);
+  ASSERT_EQ(batch.lookup(key, UINT64_MAX, &first).code, StatusCode::would_block);
+  batch.fetch();
+  ASSERT_TRUE(world.run_until([&] { return owner.fetches == 1; }));
+
+  ASSERT_TRUE(batch.lookup(key, UINT64_MAX, &first).ok());
+  ASSERT_TRUE(batch.lookup(key, UINT64_MAX, &second).ok());
+  batch.end_entry();
+  EXPECT_EQ(first.value.data(), second.value.data());
+  EXPECT_TRUE(first.value.text().ends_with(large));
 }
 
 }  // namespace

@@ -211,7 +211,7 @@ size_t encoded_size(const std::vector<TxnOutcome>& outcomes) {
   return bytes;
 }
 
-void write_outcomes(const std::vector<TxnOutcome>& outcomes, VectorWriter* writer) {
+void write_outcomes(const std::vector<TxnOutcome>& outcomes, WireWriter<WireMemory>* writer) {
   writer->number(static_cast<uint32_t>(outcomes.size()));
   for (const TxnOutcome& outcome : outcomes) {
     writer->number(static_cast<uint8_t>(outcome.code));
@@ -236,13 +236,13 @@ std::vector<TxnOutcome> read_outcomes(WireReader* reader) {
 }
 
 Buffer encode_txn_result(const TxnResult& result) {
-  std::vector<uint8_t> bytes;
-  bytes.reserve(2 * sizeof(uint8_t) + encoded_size(result.outcomes));
-  WireWriter writer(&bytes);
+  Buffer encoded = Buffer::allocate(2 * sizeof(uint8_t) + encoded_size(result.outcomes));
+  WireMemory memory(encoded.mutable_data());
+  WireWriter writer(&memory);
   writer.number(static_cast<uint8_t>(result.succeeded ? 1 : 2));
   writer.number(uint8_t{0});  // repeated
   write_outcomes(result.outcomes, &writer);
-  return Buffer::copy_of(ByteView{bytes.data(), bytes.size()});
+  return encoded;
 }
 
 bool decode_txn_result(ByteView bytes, TxnResult* out) {

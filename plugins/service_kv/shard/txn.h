@@ -95,9 +95,9 @@ struct TxnOutcome {
   ShardTime expires = 0;  // from which `ttl_ms` is computed; not encoded
 };
 
-// What write_outcomes() writes. A vector that grew instead would hold large values three times.
+// What write_outcomes() writes. With it, large values are copied only once, into the final buffer.
 size_t encoded_size(const std::vector<TxnOutcome>& outcomes);
-void write_outcomes(const std::vector<TxnOutcome>& outcomes, VectorWriter* writer);
+void write_outcomes(const std::vector<TxnOutcome>& outcomes, WireWriter<WireMemory>* writer);
 // Spoils the reader if they are malformed. Values borrow from its bytes.
 std::vector<TxnOutcome> read_outcomes(WireReader* reader);
 

@@ -191,16 +191,16 @@ Buffer stamped_resolve(const Buffer& command, ShardTime stamp) {
 Buffer encode_txn_reply(const TxnReply& reply) {
   size_t size = 3 * sizeof(uint8_t) + 2 * sizeof(uint64_t);
   for (const auto& outcomes : reply.outcomes) size += encoded_size(outcomes);
-  std::vector<uint8_t> bytes;
-  bytes.reserve(size);
-  WireWriter writer(&bytes);
+  Buffer encoded = Buffer::allocate(size);
+  WireMemory memory(encoded.mutable_data());
+  WireWriter writer(&memory);
   writer.number(static_cast<uint8_t>(reply.state));
   writer.number(static_cast<uint8_t>(reply.holds));
   writer.number(static_cast<uint8_t>(reply.repeated));
   writer.number(reply.revision);
   writer.number(reply.valid_until);
   for (const auto& outcomes : reply.outcomes) write_outcomes(outcomes, &writer);
-  return buffer_from(bytes);
+  return encoded;
 }
 
 bool decode_txn_reply(ByteView bytes, TxnReply* out) {

@@ -33,10 +33,11 @@ struct TxnTest : StateMachineTest {
 TEST(TxnOutcomes, TheirEncodedSizeIsExact) {
   const std::vector<TxnOutcome> outcomes = {{KvCode::ok, 7, view_of("value"), 9},
                                             {KvCode::not_found}};
-  std::vector<uint8_t> bytes;
-  VectorWriter writer(&bytes);
+  std::vector<uint8_t> bytes(1024);
+  WireMemory memory(bytes.data());
+  WireWriter writer(&memory);
   write_outcomes(outcomes, &writer);
-  EXPECT_EQ(encoded_size(outcomes), bytes.size());
+  EXPECT_EQ(memory.at(), bytes.data() + encoded_size(outcomes));
 }
 
 TEST_F(TxnTest, ComparesChooseTheBranchAndAllOfItIsDone) {

@@ -22,7 +22,7 @@ Status UserKeys::read(ByteView key, uint64_t least, uint64_t most, StoredKey* ou
                                  kMaxValueHeaderBytes + most, &found);
   if (!status.ok() || !found.exists) return status;
   ValueRecord record;
-  status = decode_value_record(view_of(found.value), &record);
+  status = decode_value_record(found.value.view(), &record);
   if (!status.ok()) return status;
   out->timer = record.expires_ms;
   const bool expired =
@@ -37,7 +37,7 @@ Status UserKeys::read(ByteView key, uint64_t least, uint64_t most, StoredKey* ou
   out->revision = record.revision;
   out->lease = record.lease;
   out->value_size = found.size - record.header_bytes();
-  out->head = std::move(found.value.erase(0, record.header_bytes()));
+  out->head = found.value.slice(record.header_bytes(), record.value.size);
   return status;
 }
 
@@ -46,7 +46,7 @@ Status UserKeys::read_lease(const LeaseId& id, std::optional<LeaseRecord>* out) 
   Lookup found;
   const Status status = batch_->lookup(lease_key(id), UINT64_MAX, &found);
   if (!status.ok() || !found.exists) return status;
-  return decode_lease(view_of(found.value), &out->emplace());
+  return decode_lease(found.value.view(), &out->emplace());
 }
 
 Status UserKeys::read_lease_alive(const LeaseId& id, bool* alive) {
@@ -62,7 +62,7 @@ Status UserKeys::read_last_erase(ByteView key, uint64_t* revision) {
   Lookup found;
   const Status status = batch_->lookup(last_erase_key(key), UINT64_MAX, &found);
   if (!status.ok() || !found.exists) return status;
-  return decode_revision_record(view_of(found.value), revision);
+  return decode_revision_record(found.value.view(), revision);
 }
 
 void UserKeys::write(ByteView key, ShardTime old_timer, const std::optional<ValueRecord>& record) {

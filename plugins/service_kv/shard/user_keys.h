@@ -22,12 +22,12 @@ struct StoredKey {
   bool exists = false;  // false for an expired key; the next four are then empty
   uint64_t revision = 0;
   uint64_t value_size = 0;
-  std::string head;  // the first bytes of the value
+  Buffer head;  // the first bytes of the value
   LeaseId lease{};
   ShardTime timer = 0;            // the stored expiry, even if it has passed; 0: none
   uint64_t expired_revision = 0;  // of a record that has expired but is not swept yet
 
-  ByteView value() const { return view_of(head); }
+  ByteView value() const { return head.view(); }
 };
 
 // On the group's loop. The arguments outlive it.

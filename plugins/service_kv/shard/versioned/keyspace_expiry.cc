@@ -16,13 +16,13 @@ Status KeyspaceExpiry::read(std::string_view key, uint64_t value_bytes) {
   const auto [keyspace, is_new] = keyspaces_.try_emplace(root);
   KeyspaceState& state = keyspace->second.state;
   if (is_new && reads.add(context_.batch->lookup(data_record_key(root), kWholeValue, &found)) &&
-      !decode_keyspace_state(found.value, context_.txns->table(), &state)) {
+      !decode_keyspace_state(found.value.text(), context_.txns->table(), &state)) {
     state = {};
   }
   if (bytes_ >= kMaxEntryBytes / 2) return reads.status();
   bytes_ += value_bytes;
   if (reads.add(context_.batch->lookup(data_record_key(key), kWholeValue, &found))) {
-    versions_[key] = std::move(found.value);
+    versions_[key] = found.value.text();
   }
   return reads.status();
 }

@@ -40,8 +40,7 @@ Async<> KeyspaceRun::get(const std::string& engine_key, uint32_t value_bytes, st
   co_await repeat(look_up);
   read_bytes_ += found.size;
   spend(found.size);
-  *out = std::move(found.value);
-  if (out->size() > value_bytes) out->resize(value_bytes);
+  out->assign(found.value.text().substr(0, value_bytes));
   if (is_stopped()) out->clear();
 }
 

@@ -171,7 +171,7 @@ void TxnBatch::stage_write(KeyWrite write, BatchShard* shard) {
     record.value = view_of(keep(string_of(record.value)));
     // A TTL that it keeps from an earlier member starts at the resolve too.
     write.starts_ttl = write.starts_ttl || (key.starts_ttl && record.expires_ms != 0);
-    after = {true,         record.revision,  record.value.size, string_of(record.value),
+    after = {true,         record.revision,  record.value.size, Buffer::copy_of(record.value),
              record.lease, record.expires_ms};
   }
   key.state = std::move(after);
