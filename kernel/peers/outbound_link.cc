@@ -329,7 +329,9 @@ void OutboundLink::on_closed(grey::Stream*, grey::Status status) noexcept {
 grey::Status OutboundLink::send(uint32_t channel, uint32_t route, const grey::ByteView* parts,
                                 uint32_t count) {
   if (state_ != State::up) return grey::make_status(grey::StatusCode::unreachable, "no link");
-  if (stream_->unsent_bytes() + held_bytes_ > links_->owner().options().max_queued_bytes) {
+  if (stream_->unsent_bytes() + held_bytes_ <= links_->owner().options().max_queued_bytes) {
+    reserve_.refill();
+  } else if (!reserve_.take(channel, {parts, count})) {
     return grey::make_status(grey::StatusCode::busy, "the link's queue is full");
   }
   const FrameHeader header = {.type = FrameType::message, .channel = channel, .route = route};

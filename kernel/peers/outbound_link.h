@@ -10,6 +10,7 @@
 #include "grey/peers.h"
 #include "grey/transport.h"
 #include "peers/frame.h"
+#include "peers/heartbeat_reserve.h"
 #include "peers/peer_links.h"
 
 namespace greyd {
@@ -119,6 +120,7 @@ class OutboundLink final : private grey::StreamHandler,
   bool holds_back_ = false;
   std::vector<grey::Buffer> held_back_;
   uint64_t held_bytes_ = 0;
+  HeartbeatReserve reserve_;
   uint32_t held_beats_ = 0;    // since the link before this one has sent anything
   uint64_t left_to_send_ = 0;  // by that one, at the last beat
 };

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "peers/hand_made_node.h"
+#include "peers/heartbeat_reserve.h"
 #include "peers/peer_links_fixture.h"
 
 namespace greyd {
@@ -51,6 +52,41 @@ TEST_F(PeerLinksTest, MessagesKeepTheirOrder) {
   for (int i = 0; i < 1000; ++i) ASSERT_TRUE(first.send(0, 2, std::to_string(i)).ok());
   second.wait([&] { return second.received.size() == 1000; });
   for (int i = 0; i < 1000; ++i) EXPECT_EQ(second.received[i].second, std::to_string(i));
+}
+
+TEST_F(PeerLinksTest, AFullQueueStillTakesALimitedAmountOfHeartbeats) {
+  constexpr uint64_t kSilenceNs = 60'000'000'000;
+  constexpr uint64_t kLargest = HeartbeatReserve::kMaxMessageBytes;
+  for (uint32_t number = 1; number <= 2; ++number) {
+    add(number, 100 + number, kSilenceNs).start(directory_);
+  }
+  Node& first = *nodes_[0];
+  Node& second = *nodes_[1];
+  first.wait([&] { return first.up.contains(2); });
+  const auto send = [&](uint32_t channel, uint64_t size) {
+    const std::string text(size, 'x');
+    const grey::ByteView part = grey::view_of(text);
+    return first.links->send(2, channel, 0, &part, 1).ok();
+  };
+  size_t responses = 0;
+  // Nothing leaves the queue before the task ends.
+  const auto fill_queue_and_reserve = [&] {
+    while (send(grey::kChannelService, 8 << 20)) ++responses;
+    EXPECT_FALSE(send(grey::kChannelService, 1));
+    EXPECT_FALSE(send(grey::kChannelSnapshot, 1));
+    EXPECT_FALSE(send(grey::kChannelConsensus, kLargest + 1));
+    EXPECT_TRUE(send(grey::kChannelMembership, 1));
+    uint64_t bytes = 0;
+    while (bytes <= HeartbeatReserve::kBytes && send(grey::kChannelConsensus, kLargest)) {
+      bytes += kLargest;
+    }
+    EXPECT_EQ(bytes, HeartbeatReserve::kBytes);
+  };
+  // The second round shows that the reserve is refilled.
+  for (int round = 0; round < 2; ++round) {
+    harness_.loops.on(0, fill_queue_and_reserve);
+    second.wait([&] { return second.received.size() == responses; });
+  }
 }
 
 TEST_F(PeerLinksTest, TellsWhyANodeIsGone) {
