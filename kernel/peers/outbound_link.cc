@@ -351,7 +351,7 @@ void OutboundLink::write(const FrameHeader& header, const grey::ByteView* parts,
 void OutboundLink::write_frame(const grey::Buffer& frame) {
   links_->owner().count_sent(frame.size());
   const grey::BufferRef ref = frame.ref();
-  // A closed stream drops the frame and on_closed tells; a full one is bounded by max_queued_bytes.
+  // A closed stream drops the frame and on_closed tells; send() bounds a full one.
   (void)stream_->write_buffer(&ref);
 }
 

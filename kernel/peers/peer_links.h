@@ -35,7 +35,7 @@ struct PeerLinksOptions {
   uint64_t last_backoff_ns = 500'000'000;
   // A link on which nothing came back for so long, though something was sent, is dialled anew.
   uint64_t silence_ns = 3'000'000'000;
-  uint64_t max_queued_bytes = 64ull << 20;   // on one link; `busy` above
+  uint64_t max_queued_bytes = 64ull << 20;   // on one link; then only HeartbeatReserve admits more
   std::vector<std::string> peer_names = {};  // security.tls.peer_names
   // Of cluster.bootstrap_peers: where a member that shows no certificate may have moved to.
   std::vector<std::string> known_hosts = {};
