@@ -2,7 +2,6 @@
 import json
 import threading
 import time
-from contextlib import suppress
 
 from fault_proxy import DROP_RESPONSE, FORWARD, FaultProxy, refuse
 from fixture import ClientTest, Run, scenario
@@ -37,8 +36,9 @@ class StallError(Exception):
 def put_promptly(client, key):
     began = time.monotonic()
     client.put(key, "")
-    if time.monotonic() - began >= NODE_TIMEOUT_S:
-        raise StallError
+    seconds = time.monotonic() - began
+    if seconds >= NODE_TIMEOUT_S:
+        raise StallError(f"{key} took {seconds:.1f} s")
 
 
 def is_open(seen):
@@ -107,10 +107,14 @@ class LostShards(ClientTest):
     @scenario
     def test_refused_calls_neither_delay_nor_move_the_others(self, run):
         run.enter_context(self.one_client_at_a_time)
+        stalls = []
         for number in range(3):  # a busy disk can stall a write too
-            with suppress(StallError), Run(run.driver, f"refused-calls-{number}", self.cluster) as attempt:
-                return self.write_beside_refused_calls(attempt)
-        return self.fail("a write was delayed in every attempt")
+            try:
+                with Run(run.driver, f"refused-calls-{number}", self.cluster) as attempt:
+                    return self.write_beside_refused_calls(attempt)
+            except StallError as stall:
+                stalls.append(str(stall))
+        return self.fail(f"a write was delayed in every attempt: {stalls}")
 
     def write_beside_refused_calls(self, run):
         spare, lost = second_proxy(self, run), f"{run.name}/lost"
