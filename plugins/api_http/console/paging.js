@@ -55,10 +55,12 @@ export class RowPager {
   }
 }
 
+/** @typedef {{cursors: string[]}} Position */
+
 /**
  * Polls one page of a listing. The old page stays until the new one has arrived.
  * @template {{next?: string}} Page
- * @extends {Feed<Page & {cursors: string[]}>}
+ * @extends {Feed<Page & Position>}
  */
 export class PagedFeed extends Feed {
   #wanted;
@@ -68,7 +70,7 @@ export class PagedFeed extends Feed {
    *   Promise<Page>} load
    */
   constructor(load) {
-    /** @type {{cursors: string[]}} Of each page from the second to the wanted one. */
+    /** @type {Position} Of each page from the second to the wanted one. */
     const wanted = { cursors: [] };
     super(async (options) => {
       const { cursors } = wanted;

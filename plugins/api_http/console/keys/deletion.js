@@ -88,7 +88,9 @@ class PrefixDeletion {
     } catch (error) {
       if (error instanceof ApiError) this.deleted += error.body?.deleted ?? 0;
       const rest = isOutcomeUnknown(error) ? "; the outcome for the others is unknown" : "";
-      throw new Error(`Deleted ${plural(this.deleted, "key")}${rest}. ${describe(error)}`);
+      throw new Error(`Deleted ${plural(this.deleted, "key")}${rest}. ${describe(error)}`, {
+        cause: error,
+      });
     } finally {
       this.element.hidden = true;
     }

@@ -36,7 +36,9 @@ async function putKeepingExpiry(key, value, expected) {
     if (stored?.revision !== expected.revision) throw new Conflict(stored);
     if (stored.ttlMs !== null) {
       if (hasStatus(error, 501)) throw error;
-      throw new Error(`${describe(error)} Keeping the TTL or lease needs a smaller value.`);
+      throw new Error(`${describe(error)} Keeping the TTL or lease needs a smaller value.`, {
+        cause: error,
+      });
     }
     await putKey(key, value, expected.revision);
   }
