@@ -15,7 +15,6 @@ export default [
   recommended,
   noUnsanitized.configs.recommended,
   {
-    languageOptions: { ecmaVersion: 2022 },
     linterOptions: { reportUnusedDisableDirectives: "error" },
     rules: {
       eqeqeq: ["error", "always", { null: "ignore" }],
@@ -41,7 +40,8 @@ export default [
   },
   {
     files: [`${CONSOLE}/*.js`],
-    languageOptions: { globals: { ...globals.browser, Chart: "readonly" } },
+    // The console runs in browsers, so its syntax does not follow Node.js.
+    languageOptions: { ecmaVersion: 2022, globals: { ...globals.browser, Chart: "readonly" } },
     // A comment must not be able to lift the bans above.
     linterOptions: { noInlineConfig: true },
   },

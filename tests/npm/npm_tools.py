@@ -2,6 +2,12 @@
 """Installs the npm packages pinned in this directory into build/npm, unless they are already there.
 
 Tests import this module and call install(). Several processes may do so at the same time.
+
+Three packages are not at their latest release:
+- chart.js matches Debian's libjs-chart.js.
+- typescript is a library for openapi-typescript and ESLint's parser, whose peer ranges exclude newer ones.
+  The compiler, .bin/tsc, is the alias @typescript/native.
+- @node18/node is @types/node for the oldest Node.js that sdk/clients/js supports.
 """
 import fcntl
 import hashlib
@@ -39,6 +45,9 @@ def install(source: Path = SOURCE, prefix: Path = PREFIX) -> Path:
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
         if done.returncode != 0:
             raise InstallError(f"npm ci failed in {prefix}:\n{done.stdout}")
+        # Two packages provide tsc, and npm does not promise which one it links.
+        (modules / ".bin/tsc").unlink()
+        (modules / ".bin/tsc").symlink_to("../@typescript/native/bin/tsc")
         stamp.write_text(digest)
     return modules
 
