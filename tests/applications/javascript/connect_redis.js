@@ -2,7 +2,8 @@
 const assert = require("node:assert/strict");
 const http = require("node:http");
 const { promisify } = require("node:util");
-const { RedisStore } = require("connect-redis");
+// The package exports its name only to `import`, which ignores NODE_PATH.
+const { RedisStore } = require(`${process.env.NODE_PATH}/connect-redis/dist/connect-redis.js`);
 const express = require("express");
 const session = require("express-session");
 const { listen, nodeRedisClients, range, run } = require("./common");

@@ -23,7 +23,7 @@ run(["keyv", "@keyv/redis"], async () => {
   await a.setMany(entries);
   assert.deepEqual(await b.getMany(keys), range(250));
   assert.deepEqual(await c.hasMany(["row:0", "missing"]), [true, false]);
-  assert.equal(await c.deleteMany(keys.slice(200)), true);
+  assert.deepEqual(await c.deleteMany(keys.slice(200)), Array(50).fill(true));
   const found = new Set();
   for await (const [key] of b.iterator()) found.add(key);
   assert.deepEqual(found, new Set(keys.slice(0, 200)));
