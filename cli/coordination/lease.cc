@@ -22,7 +22,7 @@ std::chrono::milliseconds keep_alive_timeout(const Api& api, std::chrono::millis
 
 }  // namespace
 
-const std::string& checked_lease_id(const std::string& text) {
+std::string checked_lease_id(const std::string& text) {
   if (is_lease_id(text)) return text;
   throw Failure(kUsage, "'" + escape_for_display(text) +
                             "' is not a lease ID; 'greyctl lease grant' prints one, as 32 "

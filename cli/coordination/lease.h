@@ -29,7 +29,7 @@ struct Lease {
 };
 
 // Returns `text`. Throws Failure(kUsage) unless it is 32 hexadecimal digits.
-const std::string& checked_lease_id(const std::string& text);
+std::string checked_lease_id(const std::string& text);
 
 // Throws Failure(kUsage) unless `text` is a TTL that a lease can have.
 std::chrono::milliseconds parse_lease_ttl(const std::string& text);

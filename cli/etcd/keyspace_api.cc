@@ -11,7 +11,7 @@
 
 namespace greyctl {
 
-const std::string& checked_keyspace_name(const std::string& name) {
+std::string checked_keyspace_name(const std::string& name) {
   if (grey::is_keyspace_name(name)) return name;
   throw Failure(
       kUsage, std::string(grey::kKeyspaceNameRule) + ", unlike '" + escape_for_display(name) + "'");

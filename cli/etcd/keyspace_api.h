@@ -10,7 +10,7 @@
 namespace greyctl {
 
 // Throws Failure(kUsage) unless it is a valid name.
-const std::string& checked_keyspace_name(const std::string& name);
+std::string checked_keyspace_name(const std::string& name);
 
 // `path` follows /v1/cluster/. The body is sent with POST.
 HttpRequest keyspace_request(Context& context, const char* method, const std::string& path,

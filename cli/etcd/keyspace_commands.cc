@@ -12,7 +12,7 @@ namespace greyctl {
 namespace {
 
 int keyspace_create(Context& context) {
-  const std::string& name = checked_keyspace_name(context.values()[0]);
+  const std::string name = checked_keyspace_name(context.values()[0]);
   const uint64_t port = context.number("port", 0, 1, UINT16_MAX);
   boost::json::object body{{"name", name}};
   if (port != 0) body["port"] = port;
@@ -70,7 +70,7 @@ void confirm_keyspace_deletion(Context& context, const std::string& name) {
 }
 
 int keyspace_delete(Context& context) {
-  const std::string& name = checked_keyspace_name(context.values()[0]);
+  const std::string name = checked_keyspace_name(context.values()[0]);
   const AdminChange change{"delete the keyspace " + name, "keyspaces/delete", {{"name", name}}};
   if (context.is_dry_run() && !approve(context, change)) return kDone;
   confirm_keyspace_deletion(context, name);

@@ -132,7 +132,7 @@ class KeyspaceRestore {
 };
 
 int keyspace_restore(Context& context) {
-  const std::string& name = checked_keyspace_name(context.values()[0]);
+  const std::string name = checked_keyspace_name(context.values()[0]);
   const std::string target = checked_keyspace_name(context.flag("as").value_or(name));
   const std::optional<std::string> path = context.flag("input");
   if (!path) {

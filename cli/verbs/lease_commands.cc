@@ -12,7 +12,7 @@ namespace greyctl {
 namespace {
 
 HttpResponse call_existing_lease(Context& context, const char* method) {
-  const std::string& id = checked_lease_id(context.values()[0]);
+  const std::string id = checked_lease_id(context.values()[0]);
   Api& api = context.api();
   std::optional<HttpResponse> response;
   api.retry([&] { response = call_lease(api, method, id); });
@@ -75,7 +75,7 @@ int lease_keep_alive(Context& context) {
 
 int lease_revoke(Context& context) {
   if (!approve_lease_change(context, "end the lease and delete its keys")) return kDone;
-  const std::string& id = checked_lease_id(context.values()[0]);
+  const std::string id = checked_lease_id(context.values()[0]);
   Api& api = context.api();
   bool is_revoked = false;
   api.retry([&] {

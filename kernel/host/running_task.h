@@ -14,7 +14,7 @@ inline thread_local const void* volatile running_task_table = nullptr;
 
 inline const void* function_table_of(const void* object) {
   const void* table = nullptr;
-  std::memcpy(&table, object, sizeof(table));
+  std::memcpy(static_cast<void*>(&table), object, sizeof(table));
   return table;
 }
 

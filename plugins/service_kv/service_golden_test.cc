@@ -73,7 +73,7 @@ class Samples {
   static bool flag(unsigned number, unsigned variant) { return ((number >> variant) & 1U) != 0; }
 
   template <typename Record>
-  void add(const std::string& name, const Record& record, auto encode, auto decode) {
+  void add(const std::string& name, const Record& record, const auto& encode, const auto& decode) {
     const auto recode = [=](const std::string& bytes) -> std::optional<std::string> {
       Record decoded{};
       if (!is_ok(decode(view_of(bytes), &decoded))) return std::nullopt;

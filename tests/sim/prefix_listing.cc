@@ -35,7 +35,7 @@ class PendingListing final : private KvRangeDone {
       const std::string key = string_of(items[i].key);
       content[key] = {KvEventType::put, key, items[i].revision, string_of(items[i].value)};
     }
-    done_(code == KvCode::ok && !more ? std::optional(std::move(content)) : std::nullopt);
+    done_(code == KvCode::ok && !more ? std::optional(content) : std::nullopt);
     delete this;
   }
 

@@ -33,6 +33,7 @@ std::vector<std::string> SlowLog::loggable(std::string_view command, const Argum
   const bool hidden = may_carry_password(command, words);
   const size_t kept = words.size() > kMaxLoggedWords ? kMaxLoggedWords - 1 : words.size();
   std::vector<std::string> texts;
+  texts.reserve(kept + 1);
   for (size_t i = 0; i < kept; ++i) {
     texts.push_back(hidden && i != 0 ? "(redacted)" : loggable_word(words[i].text()));
   }

@@ -27,7 +27,7 @@ class ActionDispatcher final : public JobComponent {
   void serve(Scope* scope, Handler handler) {
     Binding& binding = bindings_[typeid(Arguments)];
     binding.scope = scope;
-    binding.decide = [handler](const ActionCall& call) {
+    binding.decide = [handler = std::move(handler)](const ActionCall& call) {
       return as_result(handler(call.arguments_as<Arguments>(), call));
     };
   }

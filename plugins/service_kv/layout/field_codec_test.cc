@@ -49,7 +49,7 @@ TEST(FieldCodecTest, AListToTheEndKeepsTheItemsBeforeAnError) {
 
 TEST(FieldCodecTest, AFailedRequirementEmptiesTheLaterFields) {
   FieldDecoder decoder(view_of("\3\7"));
-  MessageType type{};
+  MessageType type = MessageType::genesis_offer;
   uint8_t later = 1;
   decoder.enumerator(type, MessageType::genesis_offer);
   decoder(later);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint32_t kFirstFolderReadItems = 4;
 constexpr uint64_t kMaxFolderReadItems = 1000;
-constexpr uint32_t kLargeRecordBytes = 512;
+constexpr uint32_t kLargeItemBytes = 512;
 // Stepping over so many records costs about as much as starting another read.
 constexpr uint64_t kSmallRecordsPerSeek = 16;
 constexpr uint64_t kReverseRecordsPerSeek = 8;
@@ -45,10 +45,10 @@ FolderScan::FolderScan(Buffer payload, uint64_t now_ns, uint64_t deadline_ns)
 
 // 0: all.
 uint32_t FolderScan::read_value_bytes() const {
-  if (!reads_values_) return kLargeRecordBytes;
+  if (!reads_values_) return kLargeItemBytes;
   if (arguments_.whole && page_.count() == 0) return 0;
   return static_cast<uint32_t>(
-      std::clamp<uint64_t>(arguments_.max_bytes, kLargeRecordBytes, UINT32_MAX));
+      std::clamp<uint64_t>(arguments_.max_bytes, kLargeItemBytes, UINT32_MAX));
 }
 
 ScanRequest FolderScan::next_read(uint32_t partition) const {
@@ -66,7 +66,7 @@ Status FolderScan::take(std::span<const ScanItem> items, bool more, const KeyVis
   std::string_view key;
   for (const ScanItem& record : items) {
     ++yield.examined;
-    if (record.value.size >= kLargeRecordBytes) ++yield.large;
+    if (record.value.size >= kLargeItemBytes) ++yield.large;
     key = text_of(record.key).substr(std::min<uint64_t>(record.key.size, 1));
     if (is_in_last_folder(key)) continue;
     std::optional<KvItem> item;
@@ -92,7 +92,7 @@ bool FolderScan::add(KvItem item, uint64_t record_bytes, uint32_t value_head, Yi
   if (!folder.empty()) item = {view_of(folder), {nullptr, 0}, 0, 0};
   const bool has_value = folder.empty() && !arguments_.keys_only;
   const bool is_cut = has_value && value_head != 0 && record_bytes >= value_head;
-  if (has_value && record_bytes >= kLargeRecordBytes) yield->needs_values = true;
+  if (has_value && record_bytes >= kLargeItemBytes) yield->needs_values = true;
   if (!has_value || is_cut) item.value = {nullptr, 0};
 
   const bool is_too_large = is_cut && reads_values_;

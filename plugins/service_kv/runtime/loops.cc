@@ -47,6 +47,7 @@ Async<bool> on_worker(Loop* home, Workers* workers, std::function<void()> functi
 
 Async<> on_every_loop(Loop* home, Host* host, std::function<void(uint32_t)> function) {
   std::vector<Async<>> parts;
+  parts.reserve(host->loop_count());
   for (uint32_t index = 0; index < host->loop_count(); ++index) {
     parts.push_back(on_loop(home, host->loop(index), [&function, index] { function(index); }));
   }

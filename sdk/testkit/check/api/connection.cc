@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <tuple>
 
 #include "grey/glue/address.h"
 
@@ -25,7 +26,7 @@ Connection::Connection(const std::string& address, uint64_t timeout_ms) {
   for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO}) {
     ::setsockopt(fd_, SOL_SOCKET, option, &timeout, sizeof(timeout));
   }
-  (void)::connect(fd_, found->ai_addr, found->ai_addrlen);
+  std::ignore = ::connect(fd_, found->ai_addr, found->ai_addrlen);  // a later send reports it
   ::freeaddrinfo(found);
 }
 
