@@ -59,7 +59,7 @@ cmake --install "$build" --prefix "$scratch/bundled" --component bundled >/dev/n
 for format; do
   case $format in
     archive) ;;
-    deb | rpm) [ -d "$scratch/bundled/lib/grey/lib" ] ||
+    deb | rpm) [ -e "$scratch/bundled/lib/grey/lib/libcrypto-grey.so.3" ] ||
       refuse "$build uses the system's libraries; pack it with packaging/build-packages.sh" ;;
     *) refuse "unknown format $format (available: archive, deb, rpm)" ;;
   esac

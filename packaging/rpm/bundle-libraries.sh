@@ -7,11 +7,12 @@ set -euo pipefail
 root=$1/usr
 private=$root/lib/grey/lib
 
-# The same name and the same symbols there as here: these come from the system.
+# The same name and the same symbols there as here: these come from the system. CMake has already
+# installed libstdc++ if the compiler needs its own.
 system='^(ld-linux.*|lib(c|m|dl|rt|pthread|gcc_s|stdc\+\+|ssl|crypto|z|zstd|lz4))\.so'
 
 mkdir -p "$private" "$root/share/licenses/grey-distributed"
-mapfile -t programs < <(find "$root/bin" "$root/lib/grey" -type f -exec sh -c \
+mapfile -t programs < <(find "$root/bin" "$root/lib/grey" -type f ! -path "$private/*" -exec sh -c \
   'for f; do [ "$(head -c 4 "$f" | tail -c 3)" = ELF ] && echo "$f"; done; true' sh {} +)
 ldd "${programs[@]}" | awk '$2 == "=>" {print $1, $3}' | sort -u | while read -r name file; do
   [[ $name =~ $system ]] && continue

@@ -7,6 +7,7 @@ set(stage ${WORK_DIR}/stage)
 set(root ${stage}/root)
 set(installed_file /usr/lib/grey/plugins/${FILE_NAME})
 set(plugin_file ${root}${installed_file})
+set(greys_libstdcxx ${GREY_PREFIX}/lib/grey/lib/libstdc++.so.6)  # if it exists, plugins use it too
 set(mode_644 OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
 set(mode_755 ${mode_644} OWNER_EXECUTE GROUP_EXECUTE WORLD_EXECUTE)
 
@@ -68,6 +69,9 @@ function(build_deb)
   if(DEB_DEPENDS)  # they may name the packages of libraries that dpkg does not know
     set(options --ignore-missing-info)
   endif()
+  if(EXISTS ${greys_libstdcxx})  # the compiler's own runtime may belong to no package
+    file(WRITE ${stage}/debian/shlibs.local "libstdc++ 6 libstdc++6\nlibgcc_s 1 libgcc-s1\n")
+  endif()
   run_tool(.deb ${dpkg_shlibdeps} ${options} -O root${installed_file})
   string(REGEX REPLACE "^shlibs:Depends=" "" libraries "${output}")
   set(depends "grey-distributed (>= ${GREY_VERSION})" ${libraries} ${DEB_DEPENDS})
@@ -104,12 +108,16 @@ function(build_rpm)
   foreach(text summary license MAINTAINER stage)
     string(REPLACE "%" "%%" escaped_${text} "${${text}}")
   endforeach()
+  if(EXISTS ${greys_libstdcxx})
+    set(symbol_filter "%global __requires_exclude ^libstdc[+][+].*(GLIBCXX|CXXABI)")
+  endif()
   # It lists no directory, because grey-distributed owns them. Build id links would add some.
   file(WRITE ${stage}/plugin.spec "\
 %global _build_id_links none
 %global debug_package %{nil}
 %global __os_install_post %{nil}
 %global _binary_payload w9.gzdio
+${symbol_filter}
 
 Name: ${PACKAGE_NAME}
 Version: ${version}
