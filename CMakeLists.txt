@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 if(NOT GREY_VERSION)  # tests of upgrades build this tree as another version
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sdk/include/grey/version.h)
   file(STRINGS sdk/include/grey/version.h version_line REGEX "^#define GREY_RELEASE_VERSION")
@@ -7,9 +7,15 @@ endif()
 project(grey_distributed VERSION ${GREY_VERSION} LANGUAGES CXX
         DESCRIPTION "A plugin-based, strongly consistent, sharded key-value store")
 
-set(CMAKE_CXX_STANDARD 20)
+include(packaging/toolchain/compiler.cmake)
+if(NOT GREY_RELEASE_DIR)  # the release build links libstdc++ statically
+  include(packaging/toolchain/runtime.cmake)
+endif()
+
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Grey has no modules, and scanned sources are left out of unity builds
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
@@ -51,7 +57,7 @@ if(CCACHE)
 endif()
 # The system's g++ is about a tenth faster with this allocator.
 set(host_mimalloc /usr/lib/${CMAKE_HOST_SYSTEM_PROCESSOR}-linux-gnu/libmimalloc.so.2)
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER MATCHES "^(/usr)?/bin/" AND EXISTS ${host_mimalloc})
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER MATCHES "^(/usr(/local)?)?/bin/" AND EXISTS ${host_mimalloc})
   list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env MIMALLOC_LARGE_OS_PAGES=1 LD_PRELOAD=${host_mimalloc})
 endif()
 find_program(MOLD mold)
@@ -61,10 +67,6 @@ if(MOLD)
 endif()
 if(MOLD AND GREY_MOLD_WORKS)
   add_link_options(-fuse-ld=mold)
-endif()
-
-if(POLICY CMP0167)  # use Boost's own package files; CMake 3.30 warns about FindBoost
-  cmake_policy(SET CMP0167 NEW)
 endif()
 
 # The tests use the system's Python, for which install-deps.sh installs modules. A version manager's

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs dependencies on Debian 12, Debian 13 and Ubuntu 24.04. On other systems, prints what is
-# needed and succeeds, leaving the check to CMake. Needs no privileges when nothing is missing.
+# needed, and leaves the check of the libraries to CMake. Needs no privileges when nothing is missing.
+# GCC 16, CMake 4.4 and, for the full tests, Node.js 26 must be installed; see packaging/toolchain/install.sh.
 #   packaging/install-deps.sh                 for the build
 #   packaging/install-deps.sh --core-tests    also for tests/run.sh
 #   packaging/install-deps.sh --full-tests    also for tests/run.sh --full (alias: --quick-tests)
@@ -14,7 +15,7 @@ root=${GREY_TEST_ROOT:-}  # tests supply their own system files
 policy=$root/usr/sbin/policy-rc.d
 
 build=(
-  g++ cmake ninja-build pkgconf curl
+  libc6-dev binutils ninja-build pkgconf curl
   librocksdb-dev liblmdb-dev liblz4-dev libzstd-dev libyaml-cpp-dev libspdlog-dev libfmt-dev libssl-dev
   libcurl4-openssl-dev libxxhash-dev prometheus-cpp-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libjs-chart.js
   libnghttp2-dev libprotozero-dev zlib1g-dev
@@ -25,19 +26,17 @@ core_tests=(libgtest-dev libgmock-dev libsqlite3-dev python3 openssl xz-utils)
 full_tests=(
   "${core_tests[@]}" git make abigail-tools e2fsprogs jq
   clang libc++-dev libc++abi-dev redis-tools python3-redis "${servers[@]}"
-  clang-format clang-tidy flake8 mypy shellcheck python3-pip python3-setuptools python3-wheel
+  clang-format flake8 mypy shellcheck python3-pip python3-setuptools python3-wheel
   golang-go zsh fish
 )
-# Node.js often comes from another source, with its own npm, which Debian's packages would replace.
-command -v node >/dev/null || full_tests+=(nodejs)
-command -v npm >/dev/null || full_tests+=(npm)
-# Ubuntu has Chromium only as a snap, so the web console's tests are skipped there.
+# Ubuntu has Chromium only as a snap, so the web console's tests are skipped there. It has no LLVM 22.
 [[ $(cat "$root/etc/os-release" 2>/dev/null) == *noble* ]] ||
-  full_tests+=(chromium chromium-driver python3-selenium fonts-dejavu-core)
+  full_tests+=(chromium chromium-driver python3-selenium fonts-dejavu-core clang-tidy-22 clang-tools-22)
 # The example consensus plugin needs Debian 12's version of libraft.
 [[ $(cat "$root/etc/os-release" 2>/dev/null) != *bookworm* ]] || full_tests+=(libraft-dev)
 other_tests=(
-  iproute2 iptables libnetfilter-queue-dev btrfs-progs libclang-rt-dev llvm
+  iproute2 iptables libnetfilter-queue-dev btrfs-progs clang-22 libclang-rt-22-dev llvm-22
+  g++  # the distribution's, for earlier releases
   debootstrap dpkg-dev lintian rpmlint systemd-container python3-jsonschema python3-yaml
 )
 containers=(buildah debootstrap dpkg-dev iproute2 jq openssl procps python3 python3-yaml)
@@ -59,7 +58,7 @@ boost_version() (
 print_requirements() {
   cat <<TEXT
 Dependencies are installed automatically only on Debian 12, Debian 13 and Ubuntu 24.04. Grey needs:
-  tools:      g++ 12+ or clang 14+, CMake 3.25+, Ninja, pkg-config, curl
+  tools:      GCC 16+, CMake 4.4+, Ninja, pkg-config, curl
   libraries:  Boost 1.81+ (JSON, URL, Program Options), OpenSSL 3, libcurl, RocksDB, LMDB, LZ4, zstd, xxHash,
               yaml-cpp, spdlog, fmt, prometheus-cpp, Lua 5.1, lua-cjson, lua-bitop, nghttp2, protozero, zlib,
               all with their headers; Chart.js 3 (cmake -DGREY_CHART_JS=/path/to/chart.min.js)
@@ -67,6 +66,18 @@ Dependencies are installed automatically only on Debian 12, Debian 13 and Ubuntu
 TEXT
   [ $# -eq 0 ] || echo "  also, by their Debian names: $*"
   echo "Continuing. CMake will report any library that is missing."
+}
+
+# require_version NAME MINIMUM COMMAND...
+require_version() {
+  local output found='none was found'
+  if output=$("${@:3}" 2>/dev/null) && [[ $output =~ [0-9]+(\.[0-9]+)* ]]; then
+    ! printf '%s\n' "$2" "${BASH_REMATCH[0]}" | sort --check=quiet --version-sort || return 0
+    found="$3 is version ${BASH_REMATCH[0]}"
+  fi
+  echo "${0##*/}: Grey needs $1 $2 or later, but $found." \
+    "If your system has no package of it, run packaging/toolchain/install.sh as root." >&2
+  exit 1
 }
 
 not_installed() {
@@ -115,6 +126,11 @@ case "$*" in
   --containers) extra=("${containers[@]}") ;;
   *) echo "usage: ${0##*/} [--core-tests | --full-tests | --tests | --packages | --release | --containers]" >&2; exit 2 ;;
 esac
+
+read -ra compiler <<<"${CXX:-c++}"
+require_version GCC 16 "${compiler[@]}" -dumpversion
+require_version CMake 4.4 cmake --version
+[[ ! $* =~ ^--(full-|quick-)?tests$ ]] || require_version Node.js 26 node --version
 
 boost=$(boost_version) || { print_requirements "${extra[@]}"; exit 0; }
 build+=(libboost{,-program-options,-filesystem,-json,-url,-system}"$boost"-dev)

@@ -13,10 +13,11 @@ MOCKS = {
     "dpkg-query": '[[ $4 =~ $MISSING ]] || echo installed',
     "apt-get": 'usr/sbin/policy-rc.d; echo "policy $?" >>calls; [[ $* != *"$UNAVAILABLE"* ]]',
     "update-rc.d": "",
-    "node": "",
-    "npm": "",
+    "c++": "echo 16.2.0",
+    "cmake": "echo cmake version 4.10.0",
+    "node": "echo v26.0.0",
 }
-SYSTEM_TOOLS = ("bash", "cat", "chmod", "env", "grep", "rm", "tee")
+SYSTEM_TOOLS = ("bash", "cat", "chmod", "env", "grep", "rm", "sort", "tee")
 
 
 class InstallDepsTest(unittest.TestCase):
@@ -61,8 +62,6 @@ class InstallDepsTest(unittest.TestCase):
         self.assertIn("haproxy debootstrap", self.install("--tests", missing="haproxy|debootstrap"))
 
     def test_the_core_tests_need_no_browser_npm_clang_or_server(self):
-        for name in ("node", "npm"):
-            (self.root / "bin" / name).unlink()
         calls = self.install("--core-tests")
         self.assertIn("libgtest-dev", calls)
         self.assertNotRegex(calls, "chromium|npm|nodejs|clang|nginx|redis-server")
@@ -72,14 +71,19 @@ class InstallDepsTest(unittest.TestCase):
         self.assertEqual(self.install("--tests", missing="buildah"), "")
         self.assertIn("buildah debootstrap", self.install("--containers", missing="buildah|debootstrap"))
 
-    def test_only_the_tests_need_node_and_an_existing_one_is_kept(self):
-        self.assertEqual(self.install("--tests", missing="nodejs|npm"), "")
-        for name in ("node", "npm"):
-            (self.root / "bin" / name).unlink()
-        for tier in ([], ["--packages"], ["--containers"]):
-            self.assertEqual(self.install(*tier, missing="nodejs|npm"), "")
-        for tier in ("--quick-tests", "--tests"):
-            self.assertIn("install nodejs npm", self.install(tier, missing="nodejs|npm"))
+    def test_only_the_full_tests_need_node(self):
+        (self.root / "bin/node").unlink()
+        for tier in ([], ["--core-tests"], ["--packages"], ["--containers"]):
+            self.install(*tier)
+        for tier in ("--full-tests", "--quick-tests", "--tests"):
+            self.assertEqual(self.install(tier, status=1), "")
+            self.assertIn("needs Node.js 26 or later, but none was found", self.output)
+
+    def test_an_old_tool_is_refused_before_anything_is_installed(self):
+        for name, version in (("node", "18.19.0"), ("cmake", "4.3.9"), ("c++", "9")):
+            (self.root / "bin" / name).write_text(f"#!/bin/bash\necho {version}\n")
+            self.assertEqual(self.install("--tests", status=1), "")
+            self.assertIn(f"but {name} is version {version}.", self.output)
 
     def test_chromium_is_installed_only_on_debian(self):
         self.assertIn("install chromium chromium-driver", self.install("--quick-tests", missing="chromium"))
@@ -92,11 +96,11 @@ class InstallDepsTest(unittest.TestCase):
         self.assertFalse(self.policy.exists())
 
     def test_policy_is_removed_after_a_failure(self):
-        self.install(unavailable="cmake", status=1)
+        self.install(unavailable="ninja", status=1)
         self.assertFalse(self.policy.exists())
 
     def test_a_failure_on_ubuntu_names_universe(self):
-        self.install(system="noble", unavailable="cmake", status=1)
+        self.install(system="noble", unavailable="ninja", status=1)
         self.assertIn("add-apt-repository universe", self.output)
 
     def test_existing_policy_is_kept(self):

@@ -22,7 +22,7 @@ if(GREY_BUILD_TESTS)
   find_package(SQLite3 REQUIRED)
   add_library(template_storage MODULE template/storage/database.cc template/storage/engine.cc
                                       template/storage/plugin.cc)
-  target_link_libraries(template_storage PRIVATE grey::sdk SQLite::SQLite3)
+  target_link_libraries(template_storage PRIVATE grey::sdk SQLite3::SQLite3)
   set_target_properties(template_storage PROPERTIES PREFIX "" CXX_VISIBILITY_PRESET hidden)
   grey_check_plugin(template_storage)
 

@@ -33,7 +33,7 @@ class CommitTest(unittest.TestCase):
         shutil.copytree(Path(__file__).parent, self.tree / "commit")
         (self.tree / "commit/archived.txt").write_text("$Format:%H$\n")  # this test may run from an archive
         (self.tree / "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(test CXX)\nadd_subdirectory(commit)\n")
+            "cmake_minimum_required(VERSION 4.4)\nproject(test CXX)\nadd_subdirectory(commit)\n")
         self.commit = commit_all(self.tree)
 
     def recorded(self, tree):

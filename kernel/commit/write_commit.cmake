@@ -1,6 +1,6 @@
 # cmake -DROOT=SOURCE_TREE -DOUTPUT=FILE -P write_commit.cmake
 # Defines grey::kCommit in FILE. An unchanged file keeps its time.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # `git archive` expands this file. It takes precedence, because packagers import archives into their own repositories.
 file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/archived.txt hash LIMIT_COUNT 1)

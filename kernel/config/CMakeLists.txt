@@ -18,7 +18,6 @@ add_library(greyd_config STATIC
   text_check.cc
   value_reader.cc
   yaml_tree.cc)
-target_compile_features(greyd_config PUBLIC cxx_std_20)
 target_include_directories(greyd_config PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 target_link_libraries(greyd_config PRIVATE grey::common grey::credentials grey::sdk $<IF:$<TARGET_EXISTS:yaml-cpp::yaml-cpp>,yaml-cpp::yaml-cpp,yaml-cpp>)
 

@@ -1,7 +1,7 @@
 # Copies the Markdown manual for installation in share/doc/grey-distributed:
 #   cmake -DROOT=SOURCE_TREE "-DFILES=README.md;docs/runbook.md" -DOUTPUT=DIRECTORY -P copy_pages.cmake
 # Links to config/ lead to share/grey. Links to files that are not installed become plain text.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 function(rewrite_links page)
   file(READ ${ROOT}/${page} text)

@@ -102,11 +102,11 @@ build_nghttp2() {
   with_cmake "$source" -DENABLE_LIB_ONLY=ON -DBUILD_STATIC_LIBS=ON -DENABLE_DOC=OFF
 }
 
-build_googletest() { with_cmake "$source" -DCMAKE_CXX_STANDARD=20 -DCMAKE_CXX_FLAGS_RELEASE=-fPIC; }
+build_googletest() { with_cmake "$source" -DCMAKE_CXX_STANDARD=23 -DCMAKE_CXX_FLAGS_RELEASE=-fPIC; }
 
 build_boost1.83() {
   with_cmake "$source" -DBOOST_INCLUDE_LIBRARIES='headers;json;program_options;url' \
-    -DCMAKE_CXX_STANDARD=20 -DBOOST_URL_BUILD_{TESTS,EXAMPLES}=OFF
+    -DCMAKE_CXX_STANDARD=23 -DBOOST_URL_BUILD_{TESTS,EXAMPLES}=OFF
   headers "$source"/libs/{,numeric/}*/include/boost
 }
 

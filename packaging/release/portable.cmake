@@ -6,10 +6,7 @@ add_compile_options(-ffile-prefix-map=${GREY_RELEASE_DIR}=.)
 string(APPEND CMAKE_MODULE_LINKER_FLAGS " -Wl,--version-script=${CMAKE_CURRENT_LIST_DIR}/allocator.exports")
 
 # Each run path leads to lib/grey/lib and nowhere outside the installation.
-function(grey_set_run_paths)
-  set_property(TARGET greyd greyctl greysim PROPERTY INSTALL_RPATH "$ORIGIN/../lib/grey/lib")
-  set_property(TARGET greyd-plugin-check PROPERTY INSTALL_RPATH "$ORIGIN/lib")
-endfunction()
+include(${CMAKE_CURRENT_LIST_DIR}/../toolchain/run_paths.cmake)
 cmake_language(DEFER CALL grey_set_run_paths)
 set(CMAKE_INSTALL_RPATH "$ORIGIN/../lib")  # of the plugins
 

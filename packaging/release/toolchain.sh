@@ -1,10 +1,10 @@
 # The compiler of the release build. Source this file with $arch and $work set.
 # shellcheck shell=bash disable=SC2034,SC2154
 
-# The SDK's static libraries need a libstdc++ as new as this compiler's, so older is better.
+# arm64 stays on GCC 15 until a cross-compiler of version 16 has passed the release tests.
 case "$arch" in
-  amd64) machine=x86_64 platform=linux-64 gcc=12.4.0 binutils=2.46.1 ;;
-  arm64) machine=aarch64 platform=linux-aarch64 gcc=14.3.0 binutils=2.45.1 ;;
+  amd64) machine=x86_64 platform=linux-64 gcc=16.2.0 binutils=2.46.1 ;;
+  arm64) machine=aarch64 platform=linux-aarch64 gcc=15.2.0 binutils=2.45.1 ;;
 esac
 toolchain_packages=("gxx_impl_$platform=$gcc" "binutils_impl_$platform=$binutils" "sysroot_$platform=2.28")
 triplet=$machine-conda-linux-gnu

@@ -1,6 +1,8 @@
 if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
-  cmake_minimum_required(VERSION 3.25)
+  cmake_minimum_required(VERSION 4.4)
   project(membership_swim LANGUAGES CXX)
+  set(CMAKE_CXX_STANDARD 23)
+  set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
   find_package(GreyDistributed REQUIRED)
 endif()
 

@@ -1,6 +1,8 @@
 if(NOT TARGET grey_sdk)  # built outside the repository, against the installed SDK
-  cmake_minimum_required(VERSION 3.25)
+  cmake_minimum_required(VERSION 4.4)
   project(service_kv LANGUAGES CXX)
+  set(CMAKE_CXX_STANDARD 23)
+  set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
   find_package(GreyDistributed REQUIRED COMPONENTS backup cipher common credentials)
 endif()
 
@@ -30,10 +32,6 @@ grey_add_plugin(service_kv ENTRY plugin.cc SOURCES ${sources}
   LIBRARIES Boost::json OpenSSL::Crypto grey::backup grey::cipher grey::common grey::credentials
             $<IF:$<TARGET_EXISTS:zstd::libzstd_shared>,zstd::libzstd_shared,zstd::libzstd_static>)
 set_target_properties(service_kv_objects PROPERTIES UNITY_BUILD_MODE GROUP)
-if(GREY_SANITIZE MATCHES undefined AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  # Clang 14 cannot compile coroutines with this check: https://github.com/llvm/llvm-project/issues/49689
-  target_compile_options(service_kv_objects PUBLIC -fno-sanitize=function)
-endif()
 
 if(NOT GREY_BUILD_TESTS)
   return()

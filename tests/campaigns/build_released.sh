@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Compiles an earlier release in build/COMMIT, unless an earlier call has finished that.
+# It uses the distribution's compiler, for which that release was written.
 #   tests/campaigns/build_released.sh COMMIT
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -10,6 +11,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 mkdir -p "build/$1"
 git archive "$1" | tar -x -C "build/$1"
 cd "build/$1"
-cmake --preset package >/dev/null
+CXX=/usr/bin/g++ cmake --preset package >/dev/null
 cmake --build --preset package
 touch build/complete

@@ -1,5 +1,5 @@
 // Any bytes are a configuration or an error about them:
-//   clang++ -std=c++20 -g -O1 -fsanitize=fuzzer,address,undefined -Ikernel
+//   clang++ -std=c++23 -g -O1 -fsanitize=fuzzer,address,undefined -Ikernel
 //     tests/fuzz/config_fuzz.cc kernel/config/<all but tests and config_reference_main>.cc
 //     -lyaml-cpp
 #include <cstddef>

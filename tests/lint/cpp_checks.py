@@ -7,8 +7,8 @@ from pathlib import Path
 
 import cpp_batches
 import pass_cache
-from cpp_units import Unit, scan, unchanged_since_scan
-from lint_tools import CORES, Command, passes, run
+from cpp_units import Unit, gcc_library_flag, scan, unchanged_since_scan
+from lint_tools import CLANG_TIDY, CORES, Command, passes, run
 
 ERROR = re.compile(r"^(.+?):(\d+):\d+: error: (.*)", re.M)
 # Suffixes of cache keys. A pass in a batch does not prove that the file compiles alone.
@@ -19,8 +19,8 @@ def clang_tidy(path: str, units: list[Unit], flags: list[str], *options: str) ->
     headers = [header for unit in units for header in unit.linted if header.endswith(".h")]
     # Clang does not normalize paths, and some include directories end in "/..".
     names = "|".join(re.escape(header).replace("/", r"/([^/]+/\.\./)*") for header in headers)
-    return ["clang-tidy", "--quiet", "--warnings-as-errors=*", f"--header-filter=(^|/)({names or '/'})$", *options,
-            path, "--", *flags, "-w"]
+    return [CLANG_TIDY, "--quiet", "--warnings-as-errors=*", f"--header-filter=(^|/)({names or '/'})$", *options,
+            path, "--", *flags, gcc_library_flag(), "-w"]
 
 
 def remember(unit: Unit, mode: str) -> None:

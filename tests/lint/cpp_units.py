@@ -10,7 +10,7 @@ import subprocess
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from lint_tools import CORES, Command, LintError, run
+from lint_tools import CLANG_SCAN_DEPS, CLANG_TIDY, CORES, Command, LintError, run
 
 Database = dict[str, Command]
 QUOTED_INCLUDE = re.compile(r'^#include "([^"]+)"', re.M)
@@ -30,6 +30,12 @@ class Unit:
 @functools.cache
 def read(path: str) -> str:
     return Path(path).read_text(encoding="utf-8", errors="replace")
+
+
+@functools.cache
+def gcc_library_flag() -> str:
+    """Gives Clang the headers of the default GCC. It would otherwise choose the newest one below /usr."""
+    return f"--gcc-install-dir={Path(run(['g++', '-print-libgcc-file-name']).stdout.strip()).parent}"
 
 
 def configure(build_dir: Path) -> None:
@@ -101,12 +107,10 @@ def scan(units: list[Unit], scratch: Path) -> None:
     database = scratch / "scan.json"
     database.write_text(json.dumps([
         {"directory": os.getcwd(), "file": unit.path,
-         "arguments": [shutil.which(unit.compiler) or unit.compiler, *unit.flags, "-w",
+         "arguments": [shutil.which(unit.compiler) or unit.compiler, *unit.flags, gcc_library_flag(), "-w",
                        "-c", unit.path, "-o", str(index)]}
         for index, unit in enumerate(units)]))
-    # Debian has the unversioned name only in LLVM's own directory.
-    scanner = Path(shutil.which("clang-tidy") or "clang-tidy").resolve().with_name("clang-scan-deps")
-    rules = run([str(scanner), f"--compilation-database={database}", "-j", str(CORES)], subprocess.DEVNULL).stdout
+    rules = run([CLANG_SCAN_DEPS, f"--compilation-database={database}", "-j", str(CORES)], subprocess.DEVNULL).stdout
     for target, prerequisites in re.findall(r"^(\d+):(.*)", rules.replace("\\\n", ""), re.M):
         unit = units[int(target)]
         unit.inputs = sorted(set(map(input_path, re.findall(r"(?:\\ |\S)+", prerequisites))))
@@ -138,7 +142,7 @@ def tool_identity(tool: str) -> list[str]:
 
 
 def cache_key(unit: Unit) -> str:
-    parts = [tool_identity("clang-tidy" if unit.linted else unit.compiler), unit.path, unit.linted,
+    parts = [tool_identity(CLANG_TIDY if unit.linted else unit.compiler), unit.path, unit.linted,
              [flag.replace(os.getcwd(), ".") for flag in unit.flags],
              [(path, initial_digest(path)) for path in unit.inputs + configurations(unit.path)]]
     return hashlib.sha256(json.dumps(parts).encode()).hexdigest()

@@ -128,7 +128,7 @@ def web_commands(files: list[str], rewrite: bool) -> list[Command]:
         commands.append([str(tools / "tsc"), "--project", "tests/lint/tsconfig.json"])
     if any(path.startswith(JS_CLIENT) for path in scripts):
         commands.append([str(tools / "tsc"), "--project", JS_CLIENT, "--noEmit",
-                         "--typeRoots", str(tools.parent / "@types")])
+                         "--typeRoots", str(tools.parent / "@node18")])
     return commands
 
 

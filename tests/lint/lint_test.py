@@ -74,7 +74,7 @@ class Repository(unittest.TestCase):
     def configure(self, *sources):
         self.write("build/lint/compile_commands.json", json.dumps([
             {"directory": str(self.root), "file": str(self.root / source),
-             "command": shlex.join(["c++", "-std=c++20", f"-I{self.root}", *self.flags, "-c", source])}
+             "command": shlex.join(["c++", "-std=c++23", f"-I{self.root}", *self.flags, "-c", source])}
             for source in sources]))
 
     def git(self, *arguments):

@@ -5,6 +5,8 @@ import subprocess
 
 Command = list[str]
 CORES = len(os.sched_getaffinity(0))
+CLANG_TIDY = "clang-tidy-22"
+CLANG_SCAN_DEPS = "clang-scan-deps-22"
 CLANG_FORMAT_VERSION = 14  # Debian 12's. No layout satisfies both it and version 19.
 
 

@@ -72,7 +72,7 @@ class OutOfTree(AccessTest):
     def configure_project(self, request, *options):
         """Configures a project that only calls find_package(GreyDistributed REQUEST)."""
         source = pathlib.Path(tempfile.mkdtemp(dir=self.work))
-        (source / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 3.25)\nproject(p LANGUAGES CXX)\n"
+        (source / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 4.4)\nproject(p LANGUAGES CXX)\n"
                                                f"find_package(GreyDistributed {request})\n", encoding="utf-8")
         done = self.run_isolated("cmake", "-GNinja", "-S", source.name, "-B", f"{source.name}/build", SDK, *options)
         return done.returncode, " ".join(done.stdout.split())

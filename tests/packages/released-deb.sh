@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the server's .deb of a past release with that release's own packaging, on Debian 12:
+# Builds the server's .deb of a past release with that release's own packaging and Debian 12's compiler:
 #   released-deb.sh COMMIT DIRECTORY
 # Does nothing if DIRECTORY exists. The programs are not optimized, to save compilation time.
 set -euo pipefail
@@ -12,7 +12,7 @@ work=$output.unfinished
 mkdir -p "$work"/{source,packages}
 git -C "$(dirname "${BASH_SOURCE[0]}")/../.." archive "$commit" | tar -x -C "$work/source"
 cd "$work/source"
-nice -n 5 packaging/build.sh -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-O0 product manual
+CXX=/usr/bin/g++ nice -n 5 packaging/build.sh -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-O0 product manual
 
 cp -r packaging/debian .
 sed -i '/call install,grey-distributed-dev/d' debian/rules

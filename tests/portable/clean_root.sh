@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs the README's commands on the last commit in a new Debian root: as a user with sudo, under
-# umask 002 and in a path with spaces. Needs root and debootstrap.
+# umask 002 and in a path with spaces. Needs root, debootstrap and micromamba.
 #   tests/portable/clean_root.sh bookworm|trixie                the quick start, tests/run.sh and --full
 #   tests/portable/clean_root.sh bookworm|trixie --quickstart   only the quick start
 #   tests/portable/clean_root.sh bookworm|trixie --stage N      one of the three, in the root of the stage before
@@ -34,7 +34,7 @@ in_root() {
     mount -t proc proc "$0/proc"
     mount --rbind /dev "$0/dev"
     mount --rbind /sys "$0/sys"
-    chroot "$0" env -i PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 "$@"
+    chroot "$0" env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin LANG=C.UTF-8 "$@"
     exit' "$root" "$@"
 }
 
@@ -49,6 +49,7 @@ create_root() {
   mkdir -p "$root"
   unshare --mount --propagation private \
     debootstrap --variant=minbase --include=sudo,ca-certificates "$suite" "$root" "$mirror" >/dev/null
+  packaging/toolchain/install.sh "$root"
   cp /etc/resolv.conf /etc/hosts "$root/etc/"
   echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/tests"
   echo 'tester ALL=(ALL) NOPASSWD: ALL' >"$root/etc/sudoers.d/tester"

@@ -73,7 +73,7 @@ def compile_together(prefix: Path, name: str, sources: list[Path]) -> Path:
     unit, output = prefix / f"objects/{name}.cc", prefix / f"objects/{name}.o"
     unit.write_text("".join(f'#include "{source}"\n' for source in sources))
     cache = ["ccache"] if shutil.which("ccache") else []
-    execute(*cache, "c++", "-std=c++20", "-fPIC", "-fvisibility=hidden", *INCLUDES, f"-I{PLUGIN}",
+    execute(*cache, "c++", "-std=c++23", "-fPIC", "-fvisibility=hidden", *INCLUDES, f"-I{PLUGIN}",
             "-isystem", prefix / "include", "-c", unit, "-o", output)
     return output
 

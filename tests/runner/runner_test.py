@@ -23,7 +23,7 @@ COPIED = ("CMakePresets.json", "packaging/build.sh", "packaging/with-progress.sh
 MOCKED = ("packaging/install-deps.sh", "tests/npm/npm_tools.py", "tests/lint/lint.py", "tests/long.sh",
           "tests/sanitizers/run.py", "build/release/bin/greysim", "record")
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(miniature NONE)
 enable_testing()
 set(record ${CMAKE_SOURCE_DIR}/record)

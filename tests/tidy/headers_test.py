@@ -45,7 +45,7 @@ def folders_of(path):
 
 
 def compiled(compiler, path):
-    command = [*CCACHE, compiler, "-std=c++20", "-fsyntax-only", "-x", "c++", "-w",
+    command = [*CCACHE, compiler, "-std=c++23", "-fsyntax-only", "-x", "c++", "-w",
                *(f"-I{os.path.relpath(folder, ROOT)}" for folder in folders_of(path)),
                "-c", path]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=1200, check=False)

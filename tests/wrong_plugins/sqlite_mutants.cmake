@@ -4,7 +4,7 @@ set(template ${PROJECT_SOURCE_DIR}/sdk/template/storage)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${template}/engine.cc)
 add_library(sqlite_mutant_parts OBJECT ${template}/database.cc ${template}/plugin.cc)
 target_include_directories(sqlite_mutant_parts PUBLIC ${template})
-target_link_libraries(sqlite_mutant_parts PUBLIC grey::sdk SQLite::SQLite3)
+target_link_libraries(sqlite_mutant_parts PUBLIC grey::sdk SQLite3::SQLite3)
 set_target_properties(sqlite_mutant_parts PROPERTIES CXX_VISIBILITY_PRESET hidden)
 
 function(add_sqlite_mutant name correct faulty)

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <ranges>
+
 #include "testing/keyspace_fixture.h"
 
 namespace grey::kv {
@@ -38,9 +40,7 @@ struct KeyspaceMonitorTest : KeyspaceFixture {
   }
   std::vector<NoticeKind> reported_at(uint64_t now_ns) {
     monitor->report_imports(now_ns);
-    std::vector<NoticeKind> kinds;
-    for (const auto& [topic, kind] : notices.kinds) kinds.push_back(kind);
-    return kinds;
+    return notices.kinds | std::views::values | std::ranges::to<std::vector>();
   }
 
   RecordedNotices notices;

@@ -5,7 +5,10 @@ find_package(SQLite3 REQUIRED)
 grey_optimize_by_default()
 enable_testing()
 
-grey_add_plugin(my_plugin ENTRY plugin.cc SOURCES database.cc engine.cc LIBRARIES SQLite::SQLite3)
+if(NOT TARGET SQLite3::SQLite3)  # older versions of CMake have only this name
+  add_library(SQLite3::SQLite3 ALIAS SQLite::SQLite3)
+endif()
+grey_add_plugin(my_plugin ENTRY plugin.cc SOURCES database.cc engine.cc LIBRARIES SQLite3::SQLite3)
 
 # The target `package` builds a .deb and an .rpm with the version, summary and license of the
 # descriptor in plugin.cc. Before you publish them, add: MAINTAINER "Name <mail@example.org>"
