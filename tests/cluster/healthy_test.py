@@ -452,8 +452,11 @@ class Greyctl(SharedCluster):
 
     def test_json_is_the_document_of_the_api(self):
         for verb in ("status", "members", "leader", "replication"):
-            printed = json.loads(self.ok("cluster", verb, "-o", "json"))
-            document = self.nodes[0].document(f"/v1/cluster/{verb}")
+            for _ in range(5):  # a size estimate may be refreshed between the two reads
+                printed = json.loads(self.ok("cluster", verb, "-o", "json"))
+                document = self.nodes[0].document(f"/v1/cluster/{verb}")
+                if without_time(printed) == without_time(document):
+                    break
             self.assertEqual(without_time(printed), without_time(document))
         self.assertEqual(json.loads(self.ok("plugin", "list", "-o", "json")),
                          self.nodes[0].document("/v1/plugins"))
