@@ -28,17 +28,19 @@ full_tests=(
   clang libc++-dev libc++abi-dev redis-tools python3-redis "${servers[@]}"
   clang-format flake8 mypy shellcheck python3-pip python3-setuptools python3-wheel
   golang-go zsh fish
+  g++  # the distribution's, for plugins and earlier releases
 )
-# Ubuntu has Chromium only as a snap, so the web console's tests are skipped there. It has no LLVM 22.
+# Ubuntu has Chromium only as a snap, so the web console's tests are skipped there. It also lacks
+# LLVM 22, which lint and fuzzing need.
 [[ $(cat "$root/etc/os-release" 2>/dev/null) == *noble* ]] ||
   full_tests+=(chromium chromium-driver python3-selenium fonts-dejavu-core clang-tidy-22 clang-tools-22)
 # The example consensus plugin needs Debian 12's version of libraft.
 [[ $(cat "$root/etc/os-release" 2>/dev/null) != *bookworm* ]] || full_tests+=(libraft-dev)
 other_tests=(
-  iproute2 iptables libnetfilter-queue-dev btrfs-progs clang-22 libclang-rt-22-dev llvm-22
-  g++  # the distribution's, for earlier releases
+  iproute2 iptables libnetfilter-queue-dev btrfs-progs
   debootstrap dpkg-dev lintian rpmlint systemd-container python3-jsonschema python3-yaml
 )
+[[ $(cat "$root/etc/os-release" 2>/dev/null) == *noble* ]] || other_tests+=(clang-22 libclang-rt-22-dev llvm-22)
 containers=(buildah debootstrap dpkg-dev iproute2 jq openssl procps python3 python3-yaml)
 # The optional dependencies change the binaries, so reproducible packages require them.
 packages=(debhelper dpkg-dev fakeroot patchelf rpm debugedit elfutils "${optional[@]}")
@@ -128,7 +130,7 @@ case "$*" in
 esac
 
 read -ra compiler <<<"${CXX:-c++}"
-require_version GCC 16 "${compiler[@]}" -dumpversion
+[ "$*" = --release ] || require_version GCC 16 "${compiler[@]}" -dumpversion  # that build brings its own
 require_version CMake 4.4 cmake --version
 [[ ! $* =~ ^--(full-|quick-)?tests$ ]] || require_version Node.js 26 node --version
 

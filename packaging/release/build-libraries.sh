@@ -15,9 +15,11 @@ hide_paths=("-ffile-prefix-map=$sources=." "-ffile-prefix-map=$work=.")
 cc=(ccache "$triplet-gcc")
 
 # with_cmake SOURCE-DIRECTORY OPTION...
+# Some of Debian's versions ask for policies that CMake 4 has removed, or rely on an indirect <cstdint>.
 with_cmake() {
   cmake -G Ninja -S "$1" -B . "${toolchain_options[@]}" -DCMAKE_BUILD_TYPE=Release \
     -DCMAKE_{C,CXX}_FLAGS_RELEASE="${flags[*]} ${hide_paths[*]} -DNDEBUG" \
+    -DCMAKE_POLICY_VERSION_MINIMUM=3.5 -DCMAKE_CXX_FLAGS='-include cstdint' \
     -DCMAKE_{C,CXX}_COMPILER_LAUNCHER=ccache -DCMAKE_INSTALL_PREFIX="$prefix" \
     -DCMAKE_INSTALL_LIBDIR=lib -DBUILD_SHARED_LIBS=OFF -DBUILD_TESTING=OFF "${@:2}"
   cmake --build . -j "$jobs" --target install

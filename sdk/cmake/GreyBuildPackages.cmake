@@ -7,7 +7,8 @@ set(stage ${WORK_DIR}/stage)
 set(root ${stage}/root)
 set(installed_file /usr/lib/grey/plugins/${FILE_NAME})
 set(plugin_file ${root}${installed_file})
-set(greys_libstdcxx ${GREY_PREFIX}/lib/grey/lib/libstdc++.so.6)  # if it exists, plugins use it too
+# They are searched first, because a compiler outside the distribution may have registered its own runtime.
+file(GLOB distribution_directories /usr/lib/*-linux-gnu /usr/lib64)
 set(mode_644 OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
 set(mode_755 ${mode_644} OWNER_EXECUTE GROUP_EXECUTE WORLD_EXECUTE)
 
@@ -52,6 +53,24 @@ function(read_descriptor)
   return(PROPAGATE version summary license)
 endfunction()
 
+# Sets needs_greys_libstdcxx if only the libstdc++ that Grey has installed is new enough for the plugin.
+function(check_libstdcxx)
+  list(JOIN distribution_directories : path)
+  execute_process(COMMAND ${CMAKE_COMMAND} -E env LC_ALL=C LD_LIBRARY_PATH=${path} ldd ${plugin_file}
+                  OUTPUT_VARIABLE output ERROR_VARIABLE output)
+  if(NOT output MATCHES "version .(GLIBCXX|CXXABI)_[0-9.]+. not found")
+    return()
+  endif()
+  set(problem "${FILE_NAME} needs a newer libstdc++ than this distribution has")
+  set(advice "configure with -DCMAKE_MODULE_LINKER_FLAGS='-static-libstdc++ -static-libgcc'.")
+  if(NOT EXISTS ${GREY_PREFIX}/lib/grey/lib/libstdc++.so.6)
+    message(FATAL_ERROR "${problem}, so greyd could not load it. Use the distribution's compiler, or ${advice}")
+  endif()
+  message(NOTICE "${problem}. It loads only in a build of Grey that includes one, like this one. "
+                 "To load it in any build, ${advice}")
+  set(needs_greys_libstdcxx TRUE PARENT_SCOPE)
+endfunction()
+
 # run_tool(FORMAT command...)  Sets `output`. A failure ends only the calling function, so that the
 # other format is still built.
 macro(run_tool format)
@@ -69,10 +88,8 @@ function(build_deb)
   if(DEB_DEPENDS)  # they may name the packages of libraries that dpkg does not know
     set(options --ignore-missing-info)
   endif()
-  if(EXISTS ${greys_libstdcxx})  # the compiler's own runtime may belong to no package
-    file(WRITE ${stage}/debian/shlibs.local "libstdc++ 6 libstdc++6\nlibgcc_s 1 libgcc-s1\n")
-  endif()
-  run_tool(.deb ${dpkg_shlibdeps} ${options} -O root${installed_file})
+  list(TRANSFORM distribution_directories PREPEND -l OUTPUT_VARIABLE search_path)
+  run_tool(.deb ${dpkg_shlibdeps} ${search_path} ${options} -O root${installed_file})
   string(REGEX REPLACE "^shlibs:Depends=" "" libraries "${output}")
   set(depends "grey-distributed (>= ${GREY_VERSION})" ${libraries} ${DEB_DEPENDS})
   list(JOIN depends ", " depends)
@@ -108,7 +125,7 @@ function(build_rpm)
   foreach(text summary license MAINTAINER stage)
     string(REPLACE "%" "%%" escaped_${text} "${${text}}")
   endforeach()
-  if(EXISTS ${greys_libstdcxx})
+  if(needs_greys_libstdcxx)
     set(symbol_filter "%global __requires_exclude ^libstdc[+][+].*(GLIBCXX|CXXABI)")
   endif()
   # It lists no directory, because grey-distributed owns them. Build id links would add some.
@@ -160,6 +177,7 @@ endif()
 
 stage_plugin()
 read_descriptor()
+check_libstdcxx()
 set(description "A plugin for Grey Distributed. Enable it in the node's configuration file.")
 if(MAINTAINER STREQUAL "")
   set(MAINTAINER "Unknown <unknown@maintainer.invalid>")

@@ -11,6 +11,7 @@ from harness import SOURCE_DIR, ClusterTest, Settings, main, make_directory
 
 RELEASE = "d95aa9c"
 COMPILE = ["g++", "-std=c++20", f"-I{SOURCE_DIR}/sdk/include"]
+COMPILERS = ("g++", "/usr/bin/g++")  # the project's, and the distribution's, with which plugins are often built
 PLUGINS = ("storage_memory", "transport_tcp")
 SDK_1_0 = "c485336"
 # Between them they use the draft headers of membership, peers, consensus and storage.
@@ -91,7 +92,9 @@ class ReleasedCommonHeaders(ReleasedTree):
 
     def test_the_templates_compile(self):
         for kind in ("api", "consensus"):
-            subprocess.run([*COMPILE, "-fsyntax-only", self.tree / "sdk/template" / kind / "plugin.cc"], check=True)
+            for compiler in COMPILERS:
+                subprocess.run([compiler, *COMPILE[1:], "-fsyntax-only",
+                                self.tree / "sdk/template" / kind / "plugin.cc"], check=True)
 
 
 class ReleasedPlugins(ReleasedTree):

@@ -37,7 +37,7 @@ def install(source: Path = SOURCE, prefix: Path = PREFIX) -> Path:
         if stamp.exists() and stamp.read_text() == digest:
             return modules
         if not shutil.which("npm"):
-            raise InstallError("npm is not installed: run packaging/install-deps.sh --full-tests")
+            raise InstallError("npm is not installed: install Node.js 26, or run packaging/toolchain/install.sh")
         stamp.unlink(missing_ok=True)
         for name in MANIFESTS:
             shutil.copyfile(source / name, prefix / name)

@@ -17,6 +17,8 @@ CXX=/usr/bin/g++ nice -n 5 packaging/build.sh -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C
 cp -r packaging/debian .
 sed -i '/call install,grey-distributed-dev/d' debian/rules
 sed -i 's/@MAINTAINER@/Tests <tests@grey-distributed.invalid>/' debian/{control,changelog}
+# The default libstdc++ may be GCC 16's, which belongs to no package.
+printf 'libstdc++ 6 libstdc++6\nlibgcc_s 1 libgcc-s1\n' >debian/shlibs.local
 GREY_BUILD=$PWD/build/release DEB_BUILD_OPTIONS=noautodbgsym DPKG_DEB_COMPRESSOR_LEVEL=0 \
   dpkg-buildpackage -b -us -uc >/dev/null
 mv "$work"/grey-distributed_*.deb "$work/packages"

@@ -49,6 +49,8 @@ create_root() {
   mkdir -p "$root"
   unshare --mount --propagation private \
     debootstrap --variant=minbase --include=sudo,ca-certificates "$suite" "$root" "$mirror" >/dev/null
+  # Debian 12 has LLVM 22 only there.
+  echo "deb ${mirror%/}-security $suite-security main" >>"$root/etc/apt/sources.list"
   packaging/toolchain/install.sh "$root"
   cp /etc/resolv.conf /etc/hosts "$root/etc/"
   echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/tests"
