@@ -22,8 +22,8 @@ SETTINGS = (".clang-format", ".clang-tidy", ".gitignore", ".prettierrc.json", "t
             "sdk/clients/go/go.mod")
 FAULTS = {
     "layout.cc": ("clang-format", "int   misaligned;\n"),
-    "pointer.cc": ("clang-tidy", "int* pointer = 0;\n"),
-    "lone.h": ("clang-tidy", "inline int* lone = 0;\n"),
+    "pointer.cc": (lint_tools.CLANG_TIDY, "int* pointer = 0;\n"),
+    "lone.h": (lint_tools.CLANG_TIDY, "inline int* lone = 0;\n"),
     "unused_test.py": ("flake8", "import os\n"),
     "untyped.py": ("mypy", "def identity(value):\n    return value\n"),
     "script": ("shellcheck", "#!/bin/sh\nls $1\n"),
