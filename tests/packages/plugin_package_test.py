@@ -116,6 +116,23 @@ class PluginPackage(unittest.TestCase):
         self.assertIn("libstdc++.so.6", requires)
         self.check_installation([*rpm, "-i", "--force-debian", "--nodeps", package], [*rpm, "-e", PACKAGE])
 
+    def test_a_plugin_that_needs_a_newer_libstdcxx(self):
+        plugin, prebuilt = self.build / "lib/grey/plugins/my_plugin.so", self.work / "prebuilt.so"
+        plugin.unlink(missing_ok=True)
+        self.addCleanup(plugin.unlink)
+        self.addCleanup(shutil.copy, self.prebuilt, prebuilt)
+        prebuilt.write_bytes(prebuilt.read_bytes().replace(b"GLIBCXX_3.4.", b"GLIBCXX_9.4."))
+        private = self.root / "usr/lib/grey/lib/libstdc++.so.6"
+        if private.exists():  # Grey's compiler is not the distribution's
+            status, output, packages = self.pack()
+            self.addCleanup(private.rename(private.with_name("hidden")).rename, private)
+            self.assertEqual((status, len(packages)), (0, 2), output)
+            self.assertIn("loads only in a build of Grey that includes one", output)
+            self.assertNotIn("GLIBCXX", check("rpm", f"--root={self.root}", "-qp", "--requires", packages[".rpm"]))
+        status, output, packages = self.pack()
+        self.assertEqual((bool(status), packages), (True, {}), output)
+        self.assertIn("needs a newer libstdc++ than this distribution has, so greyd could not load it", output)
+
     def test_arguments(self):
         status, output, packages = self.pack(f'MAINTAINER "{MAINTAINER}" PACKAGE_NAME acme-lines '
                                              'DEB_DEPENDS "jq (>= 1.6)" RPM_REQUIRES "jq >= 1.6"')
