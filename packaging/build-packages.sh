@@ -41,7 +41,7 @@ step "dependencies"
 packaging/install-deps.sh --packages
 arch=$(dpkg --print-architecture) libraries=system
 
-step "compiling (five to ten minutes on two cores, or one after the quick start)"
+step "compiling (about ten minutes on two cores, or one after the quick start)"
 [ "$clean" = 0 ] || rm -rf "$build"
 packaging/build.sh -B "$build" "${variables[@]}" installable
 

@@ -79,7 +79,7 @@ esac
 
 echo "== dependencies"
 packaging/install-deps.sh
-echo "== build (five to ten minutes on two cores, the first time)"
+echo "== build (about ten minutes on two cores, the first time)"
 packaging/build.sh
 
 echo "== three nodes from config/grey.yaml"
