@@ -56,7 +56,8 @@ class Names(ClusterTest):
     def write_everywhere(self, node):
         with node.client() as client:
             for tag in shard_tags():
-                self.assertEqual(client.put(f"{{{tag}}}/{node.id}", "v").status, 200)
+                response = client.put(f"{{{tag}}}/{node.id}", "v")
+                self.assertEqual(response.status, 200, (node.id, response.body))
 
     def check_greyctl(self):
         done = subprocess.run(
