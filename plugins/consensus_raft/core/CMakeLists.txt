@@ -18,7 +18,7 @@ if(GREY_BUILD_TESTS)
     SOURCES bookkeeping_test.cc bug_classes_test.cc slow_votes_test.cc configuration_test.cc freshness_test.cc
             force_test.cc log_view_test.cc membership_test.cc message_check_test.cc network_test.cc
             progress_test.cc quiesce_test.cc quorum_test.cc raft_paper_test.cc recall_test.cc scenario_test.cc
-            follower_read_test.cc space_test.cc topologies_test.cc write_quorum_test.cc
+            follower_read_test.cc failover_test.cc space_test.cc topologies_test.cc write_quorum_test.cc
     LIBRARIES raft_core_testing LABELS unit quick)
   target_compile_definitions(raft_core_test PRIVATE
     GREY_SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/testing/scenarios")

@@ -57,6 +57,17 @@ void RaftState::give_way() {
   follower->deadline_ns = std::max(follower->deadline_ns, follower->gives_way_until_ns);
 }
 
+// Two pre-candidates that need each other's grant would split the vote. A link delivers the rival's
+// request before its grant, so the one with the higher id can withdraw in time. It tries again
+// soon, because the rival may be unable to reach a majority.
+void RaftState::break_tie_with(ReplicaId rival) {
+  auto* candidate = std::get_if<PreCandidate>(&role_);
+  if (!candidate || self_ < rival) return;
+  GREY_MARK("election: a pre-candidate withdraws in favour of another");
+  candidate->withdrawn = true;
+  candidate->deadline_ns = std::min(candidate->deadline_ns, now_.monotonic_ns + retry_delay_ns());
+}
+
 void RaftState::on_deadline() {
   if (!vote_durable() && log_progress_) {
     GREY_MARK("election: the vote is still being written");
@@ -70,7 +81,9 @@ void RaftState::on_deadline() {
   // A learner, a damaged or a stuck replica waits on, but forgets the leader it has lost.
   const bool lost_leader = leader() != kNobody || role() != Role::follower;
   if (lost_leader) become_follower(term_, kNobody);
-  std::get<Follower>(role_).deadline_ns = now_.monotonic_ns + random_timeout();
+  // A recall ends within one election timeout, and the group may need this replica to campaign.
+  const uint64_t wait_ns = recalling() ? retry_delay_ns() : random_timeout();
+  std::get<Follower>(role_).deadline_ns = now_.monotonic_ns + wait_ns;
   ask_for_membership();
 }
 
@@ -117,8 +130,12 @@ void RaftState::on_message(ReplicaId from, const PreVoteRequest& request) {
     GREY_MARK("election: pre-vote refused, stale");
     campaign_instead();
   }
-  if (!granted) wake();
-  if (granted) give_way();
+  if (granted) {
+    give_way();
+    break_tie_with(from);
+  } else {
+    wake();
+  }
   send(from, PreVoteResponse{request.campaign_term, granted});
 }
 
@@ -136,7 +153,7 @@ void RaftState::campaign_instead() {
 
 void RaftState::on_message(ReplicaId from, const PreVoteResponse& response) {
   auto* candidate = std::get_if<PreCandidate>(&role_);
-  if (!candidate || response.campaign_term != next_term(term_)) return;
+  if (!candidate || candidate->withdrawn || response.campaign_term != next_term(term_)) return;
   candidate->votes.record(from, response.granted);
   switch (candidate->votes.result(configuration())) {
     case VoteResult::won:

@@ -37,6 +37,11 @@ void RaftState::peer_back(ReplicaId id) {
     dirty_ = true;
     send(id, RecallRequest{});
   }
+  if (role() == Role::pre_candidate && configuration().is_voter(id)) {
+    GREY_MARK("election: pre-votes are repeated when a link returns");
+    dirty_ = true;
+    deadline_ns() = std::min(deadline_ns(), now_.monotonic_ns + turn_ns());
+  }
   auto* leader = std::get_if<Leader>(&role_);
   Progress* peer = leader ? peer_of(*leader, id) : nullptr;
   if (!peer) return;

@@ -23,6 +23,7 @@ struct RaftOptions {
   // A step later campaigns one whose leader's whole lane is silent, counted from the end of an
   // election timeout without contact; and one that knows no leader and has refused a pre-vote since
   // its own log is newer (not with lease_reads, nor while one that it has voted for may win).
+  // The same order applies to a campaign that is repeated before an election timeout has passed.
   uint64_t gone_step_ns = 0;
   uint64_t gone_jitter_ns = 50'000'000;
 

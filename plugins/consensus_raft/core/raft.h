@@ -53,7 +53,8 @@ class Raft {
   // that merely closed is not a reason. A follower of it forgets it as leader and campaigns in its
   // turn, see RaftOptions::gone_step_ns (not with lease_reads); a leader begins anew with it.
   void peer_gone(ReplicaId peer);
-  // Its (new) process has said hello: a leader probes it at once.
+  // The link to the peer is up again. A leader probes it at once, and a pre-candidate soon repeats
+  // the requests that the link may have lost.
   void peer_back(ReplicaId peer);
   // Links to a quorum stand and no peer knows a leader: campaign within gone_jitter. No effect when
   // a leader is known, and with lease_reads.

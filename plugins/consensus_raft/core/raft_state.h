@@ -111,6 +111,7 @@ class RaftState {
 
   // --- liveness.cc
   uint64_t turn_ns();
+  uint64_t retry_delay_ns() { return options_.heartbeat_interval_ns + turn_ns(); }
   void release_sleepers();
   // --- candidate.cc
   bool promotable() const;
@@ -120,6 +121,7 @@ class RaftState {
   uint64_t& deadline_ns();  // of whoever does not lead
   void vote_written();
   void give_way();
+  void break_tie_with(ReplicaId rival);
   void campaign_instead();
   void become_pre_candidate();
   void become_candidate(bool transfer);

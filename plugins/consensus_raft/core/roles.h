@@ -31,6 +31,7 @@ struct Follower {
 struct PreCandidate {
   VoteTally votes;
   uint64_t deadline_ns = 0;
+  bool withdrawn = false;  // from this round, in favour of another pre-candidate
 };
 
 struct Candidate {

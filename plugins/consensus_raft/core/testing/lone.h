@@ -25,7 +25,8 @@ inline Configuration voters(uint64_t count) {
   return result;
 }
 
-// Replica 1 of `count` voters. Every call takes the effects and adds them to what stands here.
+// Replica 1 of `count` voters, unless the options name another. Every call takes the effects and
+// adds them to what stands here.
 class Lone {
  public:
   // `terms` are the terms of the log's entries from index 1 on.
@@ -42,7 +43,8 @@ class Lone {
     }
     restored.hard_state.term = Term(term);
     restored.damaged_until = damaged;
-    options.self = ReplicaId(1);
+    if (options.self == kNobody) options.self = ReplicaId(1);
+    self = options.self;
     options.election_timeout_ns = kTimeoutNs;
     core = std::make_unique<Raft>(options, std::move(restored), now);
     take();
@@ -72,7 +74,7 @@ class Lone {
     take();
   }
   bool step(uint64_t from, uint64_t term, MessageBody body) {
-    const bool ok = core->step({ReplicaId(from), ReplicaId(1), Term(term), std::move(body)}).ok();
+    const bool ok = core->step({ReplicaId(from), self, Term(term), std::move(body)}).ok();
     take();
     return ok;
   }
@@ -130,6 +132,7 @@ class Lone {
   }
 
   Now now{10 * kTimeoutNs, 1000};
+  ReplicaId self;
   std::unique_ptr<Raft> core;
   uint64_t sequence = 0;
   std::string failed;

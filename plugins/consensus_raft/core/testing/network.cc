@@ -161,6 +161,7 @@ void Network::vouch() {
       Heard& heard = heard_[{id, other}];
       if (peer.core && !peer.writes_held && cut_.count({other, id}) == 0) {
         if (heard.life != 0 && heard.life != peer.lives) node.core->peer_gone(other);
+        if (heard.silent) node.core->peer_back(other);
         heard = {now_.monotonic_ns, peer.lives, false};
       }
       node.core->vouch(other, heard.at_ns);
