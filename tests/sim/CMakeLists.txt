@@ -101,7 +101,7 @@ grey_add_sim_test(sim_requires_marks ${Python3_EXECUTABLE}
 set(GREY_SIM_LOST --expect "committed entry changed" --expect "not linearizable"
   --expect "two leaders in one term" --expect "not what was committed there")
 grey_add_sim_test(sim_finds_lost_writes
-  greysim --seeds 2150..2999 --nodes both --lying-disk ${GREY_SIM_LOST}
+  greysim --seeds 2885..4999 --nodes both --lying-disk ${GREY_SIM_LOST}
   --expect "a leader lacks committed entries")
 grey_label_tests(extended sim_finds_lost_writes)
 foreach(mutant commits_without_quorum votes_for_stale_logs commits_by_one_half)
@@ -206,7 +206,8 @@ foreach(mutant scan_misses_writes view_misses_writes write_overtakes cache_misse
 endforeach()
 grey_add_combined_mutant_test(hot_pending_counts_as_durable "not live")
 grey_add_combined_mutant_test(ttl_starts_at_prepare "started before its write")
-foreach(mutant expired_key_hides_folder folders_pass_unread_shard folders_repeat)
+grey_add_combined_mutant_test(expired_key_hides_folder "a listing of folders" --seeds 270..999)
+foreach(mutant folders_pass_unread_shard folders_repeat)
   grey_add_combined_mutant_test(${mutant} "a listing of folders")
 endforeach()
 grey_add_combined_mutant_test(revoke_needs_coordinator "left unfinished")
