@@ -160,7 +160,9 @@ class MemberSafety(ClusterTest):
 
         stranded.kill()
         set_bootstrap_peers(stranded, successors[:1])
+        earlier_log = len(stranded.log())
         cluster.wait_healthy(LIMIT_S, [stranded.start(), *successors])
+        self.assertNotIn("member list is outdated", stranded.log()[earlier_log:])
         self.assertEqual(members_of(stranded)[stranded.id]["number"], 1)
 
     def test_a_node_reports_its_own_removal_and_stale_peers_are_named(self):

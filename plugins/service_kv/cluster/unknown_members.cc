@@ -59,8 +59,14 @@ std::string UnknownMembers::caller_problem() const {
 }
 
 void UnknownMembers::set_leaderless(bool leaderless) {
+  const uint64_t now_ns = host_->loop(0)->now_ns();
+  if (leaderless && !leaderless_) leaderless_since_ns_ = now_ns;
   leaderless_ = leaderless;
-  const std::string problem = leaderless && trusted_.empty() ? caller_problem() : "";
+  // A listed member is trusted at its next call. Until then, the warning could ask the operator
+  // for an address that is already listed or not needed.
+  const bool stranded =
+      leaderless && trusted_.empty() && now_ns >= leaderless_since_ns_ + kRedialWindowNs;
+  const std::string problem = stranded ? caller_problem() : "";
   if (std::exchange(reported_, !problem.empty()) == !problem.empty()) return;
   if (reported_) log_line(host_, LogLevel::warning, problem);
   if (const auto notices = query_interface<Notices>(host_)) {

@@ -46,6 +46,7 @@ class UnknownMembers final : private UnknownMemberObserver {
   std::shared_ptr<const Topology> topology_;
   uint64_t listening_since_ns_ = 0;
   bool leaderless_ = false;
+  uint64_t leaderless_since_ns_ = 0;
   bool reported_ = false;
   std::optional<PeerInfo> caller_;  // the latest
   uint64_t called_ns_ = 0;
