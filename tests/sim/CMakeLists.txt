@@ -17,7 +17,7 @@ target_link_libraries(greysim_checkers PUBLIC grey::sdk)
 add_library(greysim_parts STATIC batch.cc cluster_operator.cc control_replay.cc coverage.cc members_judge.cc membership_control.cc nemesis.cc nemesis_kinds.cc nemesis_certificates.cc plugin_set.cc
   register_machine.cc sim_client.cc sim_cluster.cc sim_daemon.cc sim_daemon_serve.cc sim_run.cc sim_tls.cc sim_variety.cc spy_consensus.cc
   careless_operator.cc ledger_client.cc misreading_storage.cc nemesis_engine.cc operations_checker.cc pipeline_client.cc
-  durable_engine.cc fault_free_cluster.cc partial_faults.cc recovery_operator.cc sim_cluster_operations.cc
+  durable_engine.cc fault_free_cluster.cc partial_faults.cc recovery_operator.cc sim_cluster_operations.cc stranded_members.cc
   backup_call.cc bank_workload.cc list_workload.cc txn_call.cc txn_clients.cc txn_faults.cc txn_observer.cc txn_sender.cc
   change_observer.cc change_workload.cc lease_call.cc lease_client.cc lock_contender.cc prefix_listing.cc
   served_time.cc shard_replay.cc watch_client.cc watch_clients.cc watch_stream.cc combined/folder_lister.cc

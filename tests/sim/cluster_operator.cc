@@ -88,11 +88,9 @@ void ClusterOperator::add() {
 void ClusterOperator::remove() {
   const uint32_t machine = any_machine([this](uint32_t number) {
     const kv::Member* member = cluster_->member_at(number);
-    return member && member->state == kv::MemberPhase::active &&
-           !cluster_->members_judge().strands(member->number, leaving_);
+    return member && member->state == kv::MemberPhase::active;
   });
   if (machine == 0) return;
-  leaving_.insert(cluster_->member_at(machine)->number);
   ask("members/remove", "{\"member\":\"" + cluster_->node(machine).name() + "\"}");
 }
 
@@ -106,12 +104,10 @@ void ClusterOperator::give_up() {
   }
   const uint32_t machine = any_machine([this](uint32_t number) {
     const kv::Member* member = cluster_->member_at(number);
-    return member && member->state == kv::MemberPhase::active &&
-           !cluster_->members_judge().strands(member->number, leaving_);
+    return member && member->state == kv::MemberPhase::active;
   });
   if (machine == 0) return;
   given_up_ = machine;
-  leaving_.insert(cluster_->member_at(machine)->number);
   cluster_->cut_power(machine);
   cluster_->hold_down(machine, true);
   ask_to_give_up(machine, cluster_->node(machine).name(), 30);

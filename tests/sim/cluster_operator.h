@@ -5,7 +5,6 @@
 
 #include <functional>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "sim_cluster.h"
@@ -49,7 +48,6 @@ class ClusterOperator {
   uint32_t former_machine_ = 0;
   std::optional<NodeImage> former_;
   std::optional<NodeImage> current_;  // while the machine runs with that one again
-  std::set<uint32_t> leaving_;        // members that were asked to go, by number
   bool finished_ = false;
 };
 

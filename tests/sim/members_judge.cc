@@ -108,20 +108,6 @@ void MembersJudge::accept_loss(uint32_t group, uint64_t index) {
   if (state().revision != 0) check_change(state());
 }
 
-bool MembersJudge::strands(uint32_t number, const std::set<uint32_t>& leaving) const {
-  const auto control = groups_.find(0);
-  if (control == groups_.end()) return false;
-  for (const auto& [id, place] : control->second.places) {
-    const std::set<uint32_t> known = known_to(place.node);
-    if (place.node == number || known.empty()) continue;
-    const bool finds_one = std::any_of(known.begin(), known.end(), [&](uint32_t other) {
-      return other != number && !is_given_up(other) && !leaving.contains(other);
-    });
-    if (!finds_one) return true;
-  }
-  return false;
-}
-
 std::set<uint32_t> MembersJudge::known_to(uint32_t number) const {
   const auto control = groups_.find(0);
   if (control == groups_.end() || belonging_.empty()) return {};

@@ -47,10 +47,6 @@ class MembersJudge {
   // "" once every job has ended, or can go no further, and every group is where it should be, with
   // nodes that hold equally many; until then what is missing.
   std::string unrest() const;
-  // Whether some member has heard nothing for so long that all it knows would be gone without this
-  // one and those that are to leave, too. It could be told of the others by nobody whom it
-  // believes.
-  bool strands(uint32_t number, const std::set<uint32_t>& leaving) const;
   // Other members than this one, by what it has heard last; nothing where that is not known.
   std::set<uint32_t> known_to(uint32_t number) const;
   // The replicas of the group's latest configuration that is known to be committed: node by id.

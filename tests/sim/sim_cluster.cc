@@ -104,9 +104,13 @@ void SimCluster::boot(uint32_t number, const Judges& judges) {
   testkit::SimProcess* process = machine.boot(loops);
   trace(machine.name() + " event loops: " + std::to_string(loops));
   if (encryption_) encryption_->on_boot(process);
+  std::vector<uint32_t> peers = bootstrap_peers(number);
+  for (const uint32_t peer : added_peers_[number]) {
+    if (!std::ranges::contains(peers, peer)) peers.push_back(peer);
+  }
   daemons_[number - 1] =
       new SimDaemon(process, plugins_, options_, judges, &register_disks_[number - 1],
-                    &engine_disks_[number], tls_.get(), bootstrap_peers(number));
+                    &engine_disks_[number], tls_.get(), peers);
   const bool restores = starts_restored(options_) && starts(number) == 1 && number <= founders();
   if (restores && !restore_founder(process, &engine_disks_[number].flushed)) {
     fail(machine.name() + " cannot be restored");
@@ -170,6 +174,7 @@ NodeImage SimCluster::image_of(uint32_t number) {
 }
 
 void SimCluster::wipe(uint32_t number) {
+  added_peers_.erase(number);
   testkit::SimRandom& random = node(number).random();
   NodeImage blank = {testkit::SimDisk(&world_, random.branch()), {}, node(number).identity(), {}};
   blank.identity.number = 0;

@@ -99,6 +99,11 @@ class SimCluster {
   void restart_orderly(uint32_t number);
   // From its next start on, the machine runs a release with this highest feature level.
   void install(uint32_t number, uint32_t level) { installed_levels_[number - 1] = level; }
+  // Adds `peer` to the machine's cluster.bootstrap_peers, from its next start until its data
+  // directory is emptied. Returns false if it has been added before.
+  bool add_bootstrap_peer(uint32_t number, uint32_t peer) {
+    return added_peers_[number].insert(peer).second;
+  }
 
   // Restarts the machine with an empty data directory.
   void reinstall(uint32_t number);
@@ -186,6 +191,7 @@ class SimCluster {
   std::vector<uint64_t> errors_before_;  // of each disk, when its daemon was started
   bool disk_has_failed(uint32_t number);
   std::map<uint32_t, EngineDisk> engine_disks_;  // by machine
+  std::map<uint32_t, std::set<uint32_t>> added_peers_;  // by machine
   std::set<uint32_t> lost_;
   std::set<uint32_t> cut_off_;
   RaftJudge lost_judge_;

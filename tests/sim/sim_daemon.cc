@@ -29,6 +29,9 @@ SimDaemon::SimDaemon(testkit::SimProcess* process, const PluginSet& plugins,
       engine_disk_(engine_disk),
       tls_(tls) {
   write_settings(bootstrap_peers);
+  process_->on_log = [this](std::string_view text) {
+    if (text.starts_with("this node's member list is outdated")) outdated_list_warning_ = text;
+  };
 }
 
 void SimDaemon::write_settings(const std::vector<uint32_t>& bootstrap_peers) {

@@ -111,6 +111,8 @@ class SimDaemon final : private PeerObserver {
   bool serving() const { return serving_; }
   // Why it could not start, or "".
   const std::string& problem() const { return problem_; }
+  // The latest warning that this process has logged about an outdated member list, or "".
+  const std::string& outdated_list_warning() const { return outdated_list_warning_; }
   // A replica that was to follow another one could not be opened; only a restart helps.
   bool lacks_group() const { return lacks_group_; }
   // Calls `function` on the group's loop with its replica here; null when there is none just now.
@@ -181,6 +183,7 @@ class SimDaemon final : private PeerObserver {
   bool serving_ = false;
   bool stopping_ = false;
   std::string problem_;
+  std::string outdated_list_warning_;
   bool lacks_group_ = false;
   bool unsupported_ = false;
 };

@@ -22,6 +22,7 @@
 #include "sim_client.h"
 #include "sim_variety.h"
 #include "split/split_operator.h"
+#include "stranded_members.h"
 #include "txn_clients.h"
 #include "watch_clients.h"
 
@@ -159,6 +160,7 @@ class Run {
       cluster_.world().run_until(cluster_.world().now_ns() + kCheckEveryNs);
       asleep_ += cluster_.sleepers();
       if (membership_) membership_->check_lists();
+      if (healed_) reconnect_stranded_members(&cluster_);
       const std::string verdict = cluster_.verdict();
       if (!verdict.empty()) return verdict;
     }
@@ -322,6 +324,7 @@ class Run {
     if (splits_) splits_->stop();
     if (options_.encryption) cluster_.encryption()->stop();
     nemesis_.heal();
+    healed_ = true;
   }
 
   bool starving(uint64_t elapsed_ns) const {
@@ -503,6 +506,7 @@ class Run {
   Workload workload_;
   std::vector<std::unique_ptr<SimClient>> clients_;
   uint64_t asleep_ = 0;
+  bool healed_ = false;  // the faults have ended
 };
 
 }  // namespace

@@ -106,6 +106,7 @@ void SimProcess::log(const std::string& plugin, LogLevel level, std::string_view
   std::string line =
       node_->name() + " " + plugin + " " + kNames[static_cast<uint32_t>(level)] + ": ";
   line.append(text);
+  if (on_log) on_log(text);
   world()->trace().line(world()->now_ns(), std::move(line));
 }
 

@@ -40,6 +40,7 @@ class SimProcess final : public SimLife {
   Peers* peers = nullptr;
   std::function<void()> identity_changed;        // after join_cluster
   std::function<void(std::string)> on_shutdown;  // request_shutdown, with the reason
+  std::function<void(std::string_view)> on_log;  // the text of each traced log line
 
   // The process stands still until then, as after SIGSTOP: while its loops wait, or, amid a turn,
   // when they have just read their clocks. True time.
