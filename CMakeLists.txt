@@ -23,6 +23,11 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 string(REPLACE "-DNDEBUG" "" CMAKE_CXX_FLAGS_RELEASE "${CMAKE_CXX_FLAGS_RELEASE}")
 string(REPLACE "-DNDEBUG" "" CMAKE_CXX_FLAGS_RELWITHDEBINFO "${CMAKE_CXX_FLAGS_RELWITHDEBINFO}")
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor)
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  # Unlike GCC, Clang warns about overriding one of two interfaces' methods of the same name, and
+  # about a virtual destructor in a final class. Both are harmless.
+  add_compile_options(-Wno-overloaded-virtual -Wno-unnecessary-virtual-specifier)
+endif()
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(-Wno-subobject-linkage)  # it mistakes the batched sources for headers
   add_compile_options(--param=ggc-min-heapsize=393216)  # KiB; fewer garbage collections in the compiler

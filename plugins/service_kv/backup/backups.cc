@@ -92,7 +92,10 @@ void Backups::forget_restore() {
 Async<> Backups::drop_partition(uint32_t group) {
   Awaited<Status> dropped;
   shared_->storage->submit_drop(scope_.loop(), group, completion(dropped.callback()));
-  co_await dropped;
+  const Status status = co_await dropped;
+  if (status.ok()) co_return;
+  log_line(host_, LogLevel::warning, "cannot delete the restored data of shard ",
+           shard_of_group(group), ", which this node does not store: ", status.text);
 }
 
 KvBackup* Backups::open(Loop* loop, const BackupRequest& request, KvBackupSink* sink) {

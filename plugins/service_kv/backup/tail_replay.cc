@@ -116,7 +116,7 @@ Async<Status> replay_tail(Router* router, Storage* engine, Group* group, StaleCo
 
   Awaited<Status> closed;
   machine->close(completion(closed.callback()));
-  co_await closed;
+  (void)co_await closed;
   co_await router->calls()->yield();  // the machine, which is destroyed next, may be the caller
   co_return status;
 }

@@ -207,7 +207,7 @@ Async<> Scheduler::flush_young_engine() {
   if (shared_->storage->durable_index(kControlGroup) != 0) co_return;
   Awaited<Status> flushed;
   shared_->storage->submit_flush(scope_.loop(), completion(flushed.callback()));
-  co_await flushed;
+  (void)co_await flushed;
 }
 
 Async<bool> Scheduler::plan(const ClusterView& view) {

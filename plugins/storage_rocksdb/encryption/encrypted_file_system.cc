@@ -148,13 +148,13 @@ class EncryptedFileSystem::ReopenedFile final : public rocksdb::FSWritableFile {
 
  private:
   IOStatus replace_with_copy(const rocksdb::Slice& appended) {
-    constexpr size_t kPieceBytes = 256 << 10;
+    constexpr size_t kCopyBytes = 256 << 10;
     const std::string copy_path = path_ + ".reopened.trash";  // RocksDB deletes a leftover
     std::unique_ptr<rocksdb::FSRandomAccessFile> source;
     std::unique_ptr<EncryptedWriter> copy;
     IOStatus status = files_->NewRandomAccessFile(path_, {}, &source, nullptr);
     if (status.ok()) status = files_->create(copy_path, {}, &copy);
-    std::string buffer(kPieceBytes, '\0');
+    std::string buffer(kCopyBytes, '\0');
     while (status.ok() && copy->size() < size_) {
       rocksdb::Slice piece;
       status = source->Read(copy->size(), buffer.size(), {}, &piece, buffer.data(), nullptr);

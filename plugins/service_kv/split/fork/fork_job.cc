@@ -216,7 +216,7 @@ class ForkJob {
       // The partition may have been switched, but not durably.
       Awaited<Status> dropped;
       engine_->submit_drop(scope_->loop(), entry.first, completion(dropped.callback()));
-      co_await dropped;
+      (void)co_await dropped;  // the first error is the one to report
       co_return status;
     }
     co_return ok_status();
