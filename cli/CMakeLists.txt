@@ -73,6 +73,9 @@ target_include_directories(greyctl_core PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} PRIVA
 target_include_directories(greyctl_core SYSTEM PRIVATE ${PROTOZERO_INCLUDE_DIR})
 # The commands wait for the network, and -O1 compiles faster. The load generator and the parsers keep -O2.
 target_compile_options(greyctl_core PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+# Clang warns about Beast's use of std::aligned_storage, and about equal type aliases in batched
+# sources. GCC still checks both kinds of warning.
+target_compile_options(greyctl_core PRIVATE "$<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations;-Wno-shadow>")
 target_link_libraries(greyctl_core PUBLIC greyctl_chain greyctl_elf greyctl_parsers grey::common grey::credentials grey::backup Boost::json Boost::headers
                                    PRIVATE grey_commit greyctl_bench ${CMAKE_DL_LIBS} OpenSSL::SSL Boost::program_options $<IF:$<TARGET_EXISTS:yaml-cpp::yaml-cpp>,yaml-cpp::yaml-cpp,yaml-cpp>
                                            Threads::Threads)

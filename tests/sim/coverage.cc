@@ -43,6 +43,8 @@ const std::map<std::string, const char*>& out_of_reach() {
        "an orderly end would have to meet a full disk and a log without room"},
       {"session: a client that was forgotten is told so",
        "clients begin new sessions long before a shard forgets them"},
+      {"sim: a stranded member is reconnected",
+       "only one seed in a few thousand replaces all peers of a node that is down"},
       {"snapshot: the log outgrew a transfer",
        "a leader's disk would have to fill up during a long transfer"},
       {"snapshot: the sender gives up a silent receiver",
