@@ -8,14 +8,10 @@
 #include <utility>
 
 #include "encryption/encryption_operator.h"
-#include "ledger_client.h"
+#include "kv_actors.h"
 #include "membership_checker.h"
 #include "nemesis.h"
-#include "operations_checker.h"
-#include "partial_faults.h"
-#include "pipeline_client.h"
 #include "rebuild/rebuild_script.h"
-#include "recovery_operator.h"
 #include "restore/restored_keys.h"
 #include "rolling_restart.h"
 #include "run_report.h"
@@ -61,22 +57,6 @@ void add_counts(const TxnSender::Counts& counts, RunResult* result) {
   result->given_up += counts.refused;
   result->settled += counts.settled;
 }
-
-// The clients, checkers and operators that only the kv target has.
-struct KvActors {
-  explicit KvActors(SimCluster* cluster)
-      : pipelines(cluster),
-        ledger(cluster),
-        operations(cluster),
-        recovery(cluster, &ledger),
-        partial_faults(cluster) {}
-
-  PipelineClient pipelines;
-  LedgerClient ledger;
-  OperationsChecker operations;
-  RecoveryOperator recovery;
-  PartialFaults partial_faults;
-};
 
 // A run's parts, in the order of their making.
 class Run {
