@@ -589,6 +589,9 @@ class Cluster:
 
         Writing more than the log budget is not enough: truncation follows an engine flush and the leader's next
         decision on what absent members will replay, and a fast disk finishes the writes before both.
+
+        If a member is absent and the shards are large, set `max_replay_log` to 0. Otherwise a change of leader
+        keeps the later entries beyond the budget, as docs/raft.md explains under "An absent member".
         """
         def sizes_mib():
             return {node.id: node.raft_log_bytes() / (1 << 20) for node in self.running()}

@@ -15,7 +15,7 @@ PATIENCE_S = 90
 OPTIONS = f"""
 plugins:
   options:
-    raft: {{log_budget: {BUDGET_MIB}MiB, segment_size: 1MiB, snapshot_rate: 3MiB}}
+    raft: {{log_budget: {BUDGET_MIB}MiB, max_replay_log: 0B, segment_size: 1MiB, snapshot_rate: 3MiB}}
     rocksdb: {{write_buffer: 4MiB}}
 """
 

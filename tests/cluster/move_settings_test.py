@@ -15,7 +15,8 @@ DEFAULTS = {"replication_factor": 3, "write_quorum": 2, "read_quorum": 2, "snaps
 
 class MoveSettings(ClusterTest):
     def start(self) -> AccessCluster:
-        raft = {"log_budget": "16MiB", "segment_size": "1MiB", "snapshot_transfers": 1, "snapshot_rate": "64KiB"}
+        raft = {"log_budget": "16MiB", "max_replay_log": "0B", "segment_size": "1MiB", "snapshot_transfers": 1,
+                "snapshot_rate": "64KiB"}
         cluster = AccessCluster(3, 4, {"raft": raft})
         self.own(cluster)
         cluster.start().wait_healthy(PATIENCE_S)

@@ -17,6 +17,7 @@ plugins:
   options:
     raft:
       log_budget: 16MiB
+      max_replay_log: 0B
       segment_size: 1MiB
       snapshot_rate: {rate}
       snapshot_transfers: 2

@@ -30,7 +30,7 @@ OPTIONS = """
 runtime: {{loops: 1}}
 plugins:
   options:
-    raft: {{log_budget: {log_mib}MiB, segment_size: 1MiB}}
+    raft: {{log_budget: {log_mib}MiB, max_replay_log: 0B, segment_size: 1MiB}}
     lmdb: {{write_buffer: 1MiB}}
     rocksdb: {{write_buffer: 1MiB, compaction_rate: 1MiB, compression: {compression}}}
 """

@@ -109,6 +109,24 @@ TEST_F(ReplayTest, ASnapshotIsSentOnceItIsCheaper) {
   EXPECT_EQ(installs(), 1u);
 }
 
+TEST_F(ReplayTest, ANewLeaderKeepsTheLogAgainUntilASnapshotIsCheaper) {
+  set_state_bytes(1, 6 * kMiB);
+  begin_outage();
+  write(500);
+  expect_no_excess();
+  Done transferred;
+  nodes_[1]->groups[1]->transfer(2, &transferred);
+  ASSERT_TRUE(world_.run_until([&] { return transferred.done; }, 5 * kSecond));
+  nodes_[2]->groups[1]->keep_leadership(100 * kSecond);
+  write(300);
+  EXPECT_GT(log_bytes(2), 2 * kMiB);
+  write(200);
+  expect_no_excess();
+  come_back();
+  expect_filled();
+  EXPECT_EQ(installs(), 1u);
+}
+
 TEST_F(ReplayTest, TheOptionLimitsIt) {
   settings_["max_replay_log"] = 2 * kMiB;
   begin_outage();
