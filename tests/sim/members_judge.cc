@@ -108,6 +108,13 @@ void MembersJudge::accept_loss(uint32_t group, uint64_t index) {
   if (state().revision != 0) check_change(state());
 }
 
+bool MembersJudge::all_have_left(const std::set<uint32_t>& members) const {
+  return !members.empty() && std::ranges::none_of(members, [this](uint32_t number) {
+    const kv::Member* member = state().member(number);
+    return member && member->belongs();
+  });
+}
+
 std::set<uint32_t> MembersJudge::known_to(uint32_t number) const {
   const auto control = groups_.find(0);
   if (control == groups_.end() || belonging_.empty()) return {};

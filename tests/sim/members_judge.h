@@ -49,6 +49,8 @@ class MembersJudge {
   std::string unrest() const;
   // Other members than this one, by what it has heard last; nothing where that is not known.
   std::set<uint32_t> known_to(uint32_t number) const;
+  // Whether all of `members` have left the cluster. False for an empty set, which means unknown.
+  bool all_have_left(const std::set<uint32_t>& members) const;
   // The replicas of the group's latest configuration that is known to be committed: node by id.
   std::map<uint64_t, uint32_t> replicas_of(uint32_t group) const;
   // The members that vote in that configuration.

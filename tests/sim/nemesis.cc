@@ -468,11 +468,7 @@ void Nemesis::take_image() {
 // Where all others were replaced since, nobody could tell it so whom it believes: it would have to
 // be emptied.
 bool Nemesis::image_finds_its_cluster() {
-  return image_knows_.empty() ||
-         std::any_of(image_knows_.begin(), image_knows_.end(), [this](uint32_t number) {
-           const kv::Member* member = cluster_->members_judge().state().member(number);
-           return member && member->belongs();
-         });
+  return !cluster_->members_judge().all_have_left(image_knows_);
 }
 
 void Nemesis::put_image_back(uint32_t attempts) {

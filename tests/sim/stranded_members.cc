@@ -1,7 +1,5 @@
 #include "stranded_members.h"
 
-#include <algorithm>
-#include <set>
 #include <string>
 
 #include "grey/glue/mark.h"
@@ -14,11 +12,7 @@ bool is_stranded(SimCluster* cluster, uint32_t machine) {
   const kv::Member* member = cluster->member_at(machine);
   if (!member || !member->belongs()) return false;
   const MembersJudge& judge = cluster->members_judge();
-  const std::set<uint32_t> known = judge.known_to(member->number);
-  return !known.empty() && std::ranges::none_of(known, [&judge](uint32_t number) {
-    const kv::Member* other = judge.state().member(number);
-    return other && other->belongs();
-  });
+  return judge.all_have_left(judge.known_to(member->number));
 }
 
 // The machine whose address the warning names, or 0.
