@@ -46,7 +46,7 @@ COUNT = encode("Range", {"key": b"\xfb\xff", "count_only": True})
 GZIP = {"grpc-encoding": "gzip"}
 GRPC = [
     *(("KV/Range", framed(COUNT), {"content-type": f"application/grpc{end}"}) for end in (";charset=utf-8", "+proto")),
-    *(("KV/Range", framed(COUNT), {"grpc-timeout": text}) for text in ("0n", "99999999H", "1", "123456789S")),
+    *(("KV/Range", framed(COUNT), {"grpc-timeout": text}) for text in ("99999999H", "1", "123456789S")),
     *(("KV/Range", data, headers) for data, headers in (
         (framed(gzip.compress(COUNT), 1), GZIP), (framed(COUNT), GZIP), (framed(COUNT, 1), GZIP),
         (framed(COUNT, 1), {}), (framed(COUNT, 2), GZIP), (framed(COUNT), {"grpc-encoding": "snappy"}))),
@@ -99,6 +99,8 @@ class Protocols(EtcdTest):
             for request in requests:
                 with self.subTest(request=request):
                     self.assertEqual(outcome(grey, *request), outcome(etcd, *request))
+        # Not compared with etcd, which sometimes responds before it notices that the deadline has passed.
+        self.assertEqual(grpc_outcome(grey, "KV/Range", framed(COUNT), {"grpc-timeout": "0n"}), 4)
         for request in (("Watch/Watch", [{"create_request": {"key": "a"}}]), ("Lease/LeaseKeepAlive", [{"ID": 1}]),
                         ("v3electionpb.Election/Observe", [{"name": b"a"}]), ("KV/Put", [])):
             self.assertEqual(stream_outcome(grey, *request), 4, request)
