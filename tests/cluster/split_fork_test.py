@@ -11,6 +11,7 @@ from split_test import SETTINGS, SplitTest
 
 MIB = 1 << 20
 LOGGED = "grey_raft_log_batch_bytes_sum"
+LEADERLESS = "grey_raft_leaderless_groups"
 RECEIVED = "grey_raft_snapshot_received_bytes_total"
 
 
@@ -75,6 +76,9 @@ class Forks(SplitTest):
             self.assertEqual(node.stop(PATIENCE_S), 0)  # which flushes, so that the fork is not replayed
             node.start()
             cluster.wait_healthy(PATIENCE_S)
+            # Its empty children cannot have a leader while the first node copies, which is no outage.
+            wait_until(lambda: 'grey_raft_leader{group="2"} 0' in node.metrics(), PATIENCE_S, "an open child")
+            wait_until(lambda: total(node, LEADERLESS) == 0, 10, "no group is reported as leaderless")
         self.finish_split()
         self.wait_for_shards([1, 2])
         wait_until(lambda: all(total(node, RECEIVED) > 9 * MIB for node in cluster.nodes[1:]), PATIENCE_S, "snapshots")

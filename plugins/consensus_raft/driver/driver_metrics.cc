@@ -69,7 +69,9 @@ GroupMetrics GroupMetrics::make(Meter* meter, uint32_t group) {
                                   "The group's term as seen by this node.", labels);
   metrics.leaderless = Ref<Instrument>::adopt(meter->instrument(
       MetricKind::gauge, "grey_raft_leaderless_groups",
-      "Groups with a replica on this node for which it knows no leader.", "", nullptr, 0));
+      "Groups with a replica on this node for which it knows no leader. Excludes the shards that "
+      "a split is still creating or has retired.",
+      "", nullptr, 0));
   return metrics;
 }
 

@@ -49,6 +49,7 @@ GroupReplica::GroupReplica(GroupHost* host, LogHandle* log, Restoration restored
     : host_(host),
       log_(log),
       machine_(machine),
+      serving_(static_cast<StateServing*>(machine->extension(StateServing::kInterfaceId))),
       number_(options.group),
       self_(options.replica_id),
       loop_index_(host->loop()->index()),

@@ -26,6 +26,7 @@
 #include "driver/snapshot_receiver.h"
 #include "driver/snapshot_sender.h"
 #include "grey/consensus.h"
+#include "grey/state_serving.h"
 #include "sharing/log_handle.h"
 
 namespace grey::raft {
@@ -82,6 +83,8 @@ class GroupReplica final : public Implements<Group>,
   void on_slow_tick();
   // No leader has been heard of for two election timeouts.
   bool lacks_leader() const;
+  // Whether a missing leader is an outage; see StateServing.
+  bool is_serving() const { return !stopped_ && (!serving_ || serving_->is_serving()); }
 
   bool stopping() const { return stopping_; }
   // Begins to hand leadership to whoever is best, for a drain; `done` is called after each attempt.
@@ -198,6 +201,7 @@ class GroupReplica final : public Implements<Group>,
   GroupHost* host_;
   LogHandle* log_;
   StateMachine* machine_;
+  StateServing* const serving_;  // of machine_, or null
   const uint32_t number_;
   const ReplicaId self_;
   const uint32_t loop_index_;

@@ -200,7 +200,7 @@ void GroupReplica::update_metrics() {
   const uint32_t leader = node_of(core_.leader());
   if (leader != 0 || lacks_leader() || !problem_.empty()) shown_leader_ = leader;
   metrics_.leader->set(shown_leader_);
-  metrics_.set_leaderless(shown_leader_ == 0 && !core_.removed() && !stopped_);
+  metrics_.set_leaderless(shown_leader_ == 0 && !core_.removed() && is_serving());
 }
 
 bool GroupReplica::lacks_leader() const {

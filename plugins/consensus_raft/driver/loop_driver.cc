@@ -218,7 +218,7 @@ void LoopDriver::slow_tick() {
   uint64_t leaderless = 0;
   for (const auto& [number, group] : groups_) {
     group->on_slow_tick();
-    if (group->lacks_leader()) ++leaderless;
+    if (group->lacks_leader() && group->is_serving()) ++leaderless;
     if (group->asleep()) ++asleep;
     if (number != kControlGroup) lag = std::max(lag, group->lag());
   }

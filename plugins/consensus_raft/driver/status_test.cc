@@ -73,6 +73,21 @@ TEST_F(StatusTest, TheLogSaysOnceThatThereIsNoLeader) {
   EXPECT_EQ(told(), 1);
 }
 
+TEST_F(StatusTest, AMissingLeaderIsReportedOnlyOnceTheGroupServes) {
+  const auto warnings = [&] {
+    return std::ranges::count_if(nodes_[3]->host.log_lines,
+                                 [](const auto& line) { return line.contains("have no leader"); });
+  };
+  states_[3].engines[1].is_serving = false;
+  start(3);
+  open_groups(3, 1);
+  world_.run_for(20 * kSecond);
+  EXPECT_EQ(warnings(), 0);
+  states_[3].engines[1].is_serving = true;
+  world_.run_for(2 * kSecond);
+  EXPECT_EQ(warnings(), 1);
+}
+
 TEST_F(StatusTest, AReplicaWhoseEngineOrLogStandsStillIsNotCurrent) {
   start_all();
   put("a");

@@ -41,6 +41,7 @@ struct TestEngine {
   bool keep_nothing = false;  // flushes succeed and nothing is durable, as in memory
   Status flush = ok_status();
   uint64_t state_bytes = 0;  // 0: the machine has no StateSize
+  bool is_serving = true;
 
   bool revoke_views = false;
   uint32_t busy = 0;           // reads and writes of snapshots that are refused first

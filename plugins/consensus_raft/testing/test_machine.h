@@ -9,12 +9,13 @@
 
 #include "grey/consensus.h"
 #include "grey/glue/plugin.h"
+#include "grey/state_serving.h"
 #include "grey/state_size.h"
 #include "testing/test_engine.h"
 
 namespace grey::raft::testing {
 
-class TestMachine final : public StateMachine, private StateSize {
+class TestMachine final : public StateMachine, private StateSize, private StateServing {
  public:
   TestMachine(Loop* loop, TestEngine* engine) : loop_(loop), engine_(engine) {}
 
@@ -33,8 +34,9 @@ class TestMachine final : public StateMachine, private StateSize {
   }
 
   void* extension(const char* interface_id) noexcept override {
-    const bool has_it =
-        std::string_view(interface_id) == StateSize::kInterfaceId && engine_->state_bytes != 0;
+    const std::string_view id = interface_id;
+    if (id == StateServing::kInterfaceId) return static_cast<StateServing*>(this);
+    const bool has_it = id == StateSize::kInterfaceId && engine_->state_bytes != 0;
     return has_it ? static_cast<StateSize*>(this) : nullptr;
   }
   AppliedState applied() noexcept override { return engine_->now.applied; }
@@ -99,6 +101,7 @@ class TestMachine final : public StateMachine, private StateSize {
 
  private:
   uint64_t state_bytes() noexcept override { return engine_->state_bytes; }
+  bool is_serving() noexcept override { return engine_->is_serving; }
   bool is_busy() {
     if (engine_->busy == 0) return false;
     --engine_->busy;

@@ -156,6 +156,7 @@ class ShardReplica final : private MachineObserver, private TimeKeeperHost {
   bool may_send_snapshot() noexcept override { return health_.may_send_snapshot(); }
   bool prepare_install() noexcept override { return health_.prepare_install(); }
   uint32_t feature_level() noexcept override { return host_->topology().control->cluster.level; }
+  bool is_live() noexcept override { return host_->topology().map.is_live(group_number_); }
   Workers* workers() noexcept override { return host_->host()->workers(); }
   void machine_installed() noexcept override {
     health_.installed();

@@ -36,6 +36,8 @@ class MachineObserver {
   virtual bool prepare_install() noexcept { return true; }
   // For the compression of snapshots only: what is applied must not depend on the level.
   virtual uint32_t feature_level() noexcept { return 1; }
+  // False for a child whose split is not committed, and for a retired parent.
+  virtual bool is_live() noexcept { return true; }
   virtual Workers* workers() noexcept { return nullptr; }
   virtual void machine_installed() noexcept {}  // a snapshot has replaced the data
   // Locks or decisions were added, released or loaded.

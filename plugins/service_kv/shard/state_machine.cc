@@ -358,8 +358,9 @@ void KvMachine::make_durable(Completion* done) noexcept {
 }
 
 void* KvMachine::extension(const char* interface_id) noexcept {
-  const bool is_size = std::string_view(interface_id) == StateSize::kInterfaceId;
-  return is_size ? static_cast<StateSize*>(this) : nullptr;
+  const std::string_view id = interface_id;
+  if (id == StateSize::kInterfaceId) return static_cast<StateSize*>(this);
+  return id == StateServing::kInterfaceId ? static_cast<StateServing*>(this) : nullptr;
 }
 
 uint64_t KvMachine::state_bytes() noexcept {

@@ -11,6 +11,7 @@
 #include "grey/consensus.h"
 #include "grey/glue/plugin.h"
 #include "grey/glue/ref.h"
+#include "grey/state_serving.h"
 #include "grey/state_size.h"
 #include "grey/storage.h"
 #include "shard/applied_clock.h"
@@ -44,7 +45,10 @@ class WriteProposal : public Proposal {
 
 // Divides entries into batches and runs their handlers (command_handlers.h).
 // All calls on the group's loop. Everything passed in outlives it.
-class KvMachine final : public StateMachine, private StateSize, private BatchOwner {
+class KvMachine final : public StateMachine,
+                        private StateSize,
+                        private StateServing,
+                        private BatchOwner {
  public:
   KvMachine(Loop* loop, Storage* storage, uint32_t partition, AppliedState applied,
             MachineObserver* observer);
@@ -150,6 +154,7 @@ class KvMachine final : public StateMachine, private StateSize, private BatchOwn
   void history_loaded(uint64_t revision, Status status, ByteView value);
 
   uint64_t state_bytes() noexcept override;
+  bool is_serving() noexcept override { return observer_->is_live(); }
   void batch_fetched() override { resume(proceed()); }
   void batch_ended(Status status) override { resume(status.ok() ? finish_batch() : status); }
   void batch_cancelled() override;

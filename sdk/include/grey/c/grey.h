@@ -238,6 +238,7 @@ struct grey_secrets_observer;
 struct grey_secrets;
 struct grey_service;
 struct grey_snapshot_throttle;
+struct grey_state_serving;
 struct grey_state_size;
 struct grey_write_op;
 struct grey_write_batch;
@@ -3253,6 +3254,14 @@ struct grey_snapshot_throttle_functions {
 };
 struct grey_snapshot_throttle {
   const struct grey_snapshot_throttle_functions *functions;
+};
+
+#define GREY_STATE_SERVING_ID "grey.state_machine.serving/1"
+struct grey_state_serving_functions {
+  bool (*is_serving)(struct grey_state_serving *self);
+};
+struct grey_state_serving {
+  const struct grey_state_serving_functions *functions;
 };
 
 #define GREY_STATE_SIZE_ID "grey.state_machine.size/1"
