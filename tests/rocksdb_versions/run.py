@@ -25,12 +25,13 @@ ROOT = TREE / "build/rocksdb-versions"
 PLUGIN = TREE / "plugins/storage_rocksdb"
 INCLUDES = [f"-I{TREE / 'sdk' / part / 'include'}" for part in (".", "cipher", "common", "testkit")]
 VERSIONS = ["8.5", "9.1", "debian13", "11.8"]
-DEBIAN_PACKAGES = ["librocksdb-dev", "librocksdb9.10", "libc6", "libstdc++6", "libgcc-s1",
+# Without libstdc++6, which is too old for code from GCC 16. The compiler's own serves RocksDB too.
+DEBIAN_PACKAGES = ["librocksdb-dev", "librocksdb9.10", "libc6", "libgcc-s1",
                    "libgflags2.2", "libsnappy1v5", "liblz4-1", "libzstd1", "liburing2"]
 
 
 class RocksDb(NamedTuple):
-    """An unpacked RocksDB, with the C and C++ runtime that it needs."""
+    """An unpacked RocksDB, with the libraries that it needs."""
     headers: Path
     libraries: Path
     loader: Path
