@@ -72,8 +72,9 @@ trust_local_authorities() {
 [ -d "$root$checkout" ] || { echo "${0##*/}: $root has no checkout; run --stage 1 first" >&2; exit 1; }
 trust_local_authorities
 
+# Node.js has its own list of certificate authorities, and reads the system's only on request.
 # shellcheck disable=SC2016
-in_root runuser -u tester -- bash -ec '
+in_root NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt runuser -u tester -- bash -ec '
   umask 002
   cd "$0"
   eval "$1"' "$checkout" "$commands"
