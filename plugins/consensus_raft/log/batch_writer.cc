@@ -292,6 +292,9 @@ void BatchWriter::segment_ready(Status status) {
       log_line(lane_->host, LogLevel::info, "log lane ", lane_->options.lane,
                " has disk space again");
     }
+    // The disk has just synced, so it is not stalled, even if the batch has outgrown this segment.
+    if (gathering_.since_ns != 0) gathering_.since_ns = lane_->loop->now_ns();
+    publish();
     return look_again();
   }
   // Nothing is known any more of what a failed write or sync has left.

@@ -338,5 +338,30 @@ TEST_F(LaneSpaceTest, OfARemovedReplicaNothingStaysButWhoItWas) {
   EXPECT_EQ(lane_->find(2)->restored->log.last(), LogPosition{});
 }
 
+TEST_F(LaneSpaceTest, ConsecutiveSegmentPreparationsAreNotAStall) {
+  constexpr uint64_t kPreparationNs = 20'000;  // the duration of a job on a worker
+  constexpr uint64_t kLimitNs = kPreparationNs * 5 / 4;
+  options_.segment_size = 64 << 20;  // a young lane's segments are smaller
+  open();
+  Client client;
+  LaneGroup* group = add(1, &client);
+  write(group, &client, entries(1, 1, 1));
+  settle();
+  const uint64_t used_bytes = lane_->used_bytes();
+  const uint64_t began_ns = world_.now_ns();
+  bool has_seen_wait = false;
+
+  // The batch outgrows the first segment that is prepared for it.
+  for (uint64_t index = 2; index < 16 && lane_->used_bytes() == used_bytes; ++index) {
+    EXPECT_FALSE(lane_->hangs(world_.now_ns(), kLimitNs)) << "before entry " << index;
+    has_seen_wait = has_seen_wait || lane_->hangs(world_.now_ns(), kPreparationNs / 4);
+    lane_->append(group, entries(1, index, 1, 3 << 20));
+    world_.run_for(kPreparationNs / 2);
+  }
+
+  EXPECT_GE(world_.now_ns() - began_ns, 2 * kPreparationNs) << "one preparation was enough";
+  EXPECT_TRUE(has_seen_wait) << "a single preparation that exceeds the limit is a stall";
+}
+
 }  // namespace
 }  // namespace grey::raft::testing
