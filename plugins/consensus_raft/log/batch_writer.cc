@@ -111,6 +111,11 @@ void BatchWriter::publish() {
   filled_bytes_.store(end_.offset + gathering_.bytes.size(), std::memory_order_relaxed);
 }
 
+// Each step of the disk is timed alone, because a batch can wait for several on a working disk.
+void BatchWriter::restart_wait() {
+  if (gathering_.since_ns != 0) gathering_.since_ns = lane_->loop->now_ns();
+}
+
 uint64_t BatchWriter::take_sync_ns(uint64_t long_ns) {
   const uint64_t mean_ns = syncs_ == 0 ? 0 : std::max<uint64_t>(syncs_total_ns_ / syncs_, 1);
   syncs_ = syncs_total_ns_ = 0;
@@ -217,6 +222,7 @@ void BatchWriter::written(Status status) {
   if (status.code == StatusCode::no_space && !lane_->closing) return wait_for_space(status);
   under_way_ = false;
   if (write_refused_) write_refused_ = false;
+  restart_wait();
   publish();
   if (!status.ok()) lane_->fail(status);
   if (lane_->failed) {
@@ -291,10 +297,11 @@ void BatchWriter::segment_ready(Status status) {
       GREY_MARK("space: a lane has room again");
       log_line(lane_->host, LogLevel::info, "log lane ", lane_->options.lane,
                " has disk space again");
+    } else {
+      // Not on a full disk, where a segment that is too small for the batch is no progress.
+      restart_wait();
+      publish();
     }
-    // The disk has just synced, so it is not stalled, even if the batch has outgrown this segment.
-    if (gathering_.since_ns != 0) gathering_.since_ns = lane_->loop->now_ns();
-    publish();
     return look_again();
   }
   // Nothing is known any more of what a failed write or sync has left.

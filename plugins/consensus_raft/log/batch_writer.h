@@ -71,6 +71,7 @@ class BatchWriter {
 
  private:
   void publish();
+  void restart_wait();
   void submit();
   bool make_room();
   void encrypt_runs();

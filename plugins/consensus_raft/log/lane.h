@@ -111,7 +111,7 @@ class Lane {
   // --- Any thread.
 
   // Since when, by the loop's clock, the oldest write that is not durable yet has been under way or
-  // waited; 0 when there is none. A wait starts again whenever a segment has been prepared.
+  // waited; 0 when there is none. A wait restarts whenever the disk makes progress.
   uint64_t waiting_since_ns() const { return writer_.waiting_since_ns(); }
   // Whether that is longer ago than `limit_ns`. A disk that refuses a write as full does not hang.
   bool hangs(uint64_t now_ns, uint64_t limit_ns) const;

@@ -361,6 +361,48 @@ TEST_F(LaneSpaceTest, ConsecutiveSegmentPreparationsAreNotAStall) {
 
   EXPECT_GE(world_.now_ns() - began_ns, 2 * kPreparationNs) << "one preparation was enough";
   EXPECT_TRUE(has_seen_wait) << "a single preparation that exceeds the limit is a stall";
+  EXPECT_TRUE(world_.run_until([&] { return client.persisted == sequence_; }, kSecond));
+}
+
+TEST_F(LaneSpaceTest, TheWaitForASegmentExcludesThePreviousWrite) {
+  open();
+  Client client;
+  LaneGroup* group = add(1, &client);
+  write(group, &client, entries(1, 1, 1));
+  settle();
+  disk_.hang = true;
+  lane_->append(group, entries(1, 2, 1));
+  const uint64_t small_write = sequence_;
+  settle();
+  lane_->append(group, entries(1, 3, 1, 3 << 20));
+  world_.run_for(2 * kSecond);
+  ASSERT_TRUE(lane_->hangs(world_.now_ns(), kSecond));
+
+  disk_.hang = false;
+  ASSERT_TRUE(world_.run_until([&] { return client.persisted == small_write; }, kSecond));
+  EXPECT_NE(lane_->waiting_since_ns(), 0U);
+  EXPECT_FALSE(lane_->hangs(world_.now_ns(), kSecond));
+}
+
+TEST_F(LaneSpaceTest, ABatchThatDoesNotFitOnAFullDiskStaysStalled) {
+  open();
+  Client client;
+  LaneGroup* group = add(1, &client);
+  write(group, &client, entries(1, 1, 1));
+  settle();
+  disk_.free_bytes = 0;
+  lane_->append(group, entries(1, 2, 1, 3 << 20));
+  const uint64_t began_ns = world_.now_ns();
+
+  // Between these votes, the lane succeeds in preparing a spare file that is too small.
+  for (uint64_t term = 2; term < 8; ++term) {
+    world_.run_for(kSecond / 2);
+    EXPECT_TRUE(lane_->hangs(world_.now_ns(), (world_.now_ns() - began_ns) * 9 / 10)) << term;
+    Effects vote;
+    vote.sequence = ++sequence_;
+    vote.hard_state = HardState{Term(term), ReplicaId(2), LogIndex(0)};
+    lane_->append(group, vote);
+  }
 }
 
 }  // namespace
