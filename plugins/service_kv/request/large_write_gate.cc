@@ -51,10 +51,11 @@ bool LargeWriteGate::try_enter(Operation* operation, uint64_t now_ns) {
 
 WriteWindow& LargeWriteGate::declared_window_of(const Operation& write) {
   const KvVersionedVerb verb = keyspace_command_head(write.payload.view()).verb;
-  // The first attempt of a revocation is cheap, and may release a lock.
-  const bool revokes_much =
-      verb == KvVersionedVerb::revoke && declared_rewrite_bytes(write) >= kLargeRewriteBytes;
-  if (verb == kEraseStep || revokes_much) return declared_ranges_;
+  if (verb == KvVersionedVerb::revoke) {
+    const bool is_repeated = declared_rewrite_bytes(write) >= kLargeRewriteBytes;
+    return is_repeated ? declared_ranges_ : declared_revocations_;
+  }
+  if (verb == kEraseStep) return declared_ranges_;
   if (verb != KvVersionedVerb::erase) return declared_others_;
   return names_range(write) ? declared_ranges_ : declared_deletions_;
 }

@@ -10,7 +10,9 @@
 // A write to a versioned keyspace is not measured, but declares an allowance that the replicas
 // enforce. Finding out that it is too small also costs a read, so these writes have a WriteWindow.
 // Deletions of ranges have one of their own, with a latency target, because even their first
-// attempt reads a page. Single deletions, which release locks, wait for neither.
+// attempt reads a page. Single deletions and the first attempts of revocations release locks, and
+// can read a large value. Each kind has its own window, so that it does not wait for the others at
+// the gate.
 #ifndef GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 #define GREY_SERVICE_KV_REQUEST_LARGE_WRITE_GATE_H_
 
@@ -53,6 +55,7 @@ class LargeWriteGate {
     has_waiting_ = has_waiting_large_ = false;
     declared_ranges_.begin_retries();
     declared_deletions_.begin_retries();
+    declared_revocations_.begin_retries();
     declared_others_.begin_retries();
   }
   // The replica has applied a batch that wrote this many bytes again.
@@ -60,8 +63,9 @@ class LargeWriteGate {
 
  private:
   static constexpr uint32_t kMaxDeclaredWrites = 512;
-  // A linearizable read waits for all the entries in flight.
+  // These entries can be slow to apply, and a linearizable read waits for all those in flight.
   static constexpr uint32_t kMaxRangeDeletions = 64;
+  static constexpr uint32_t kMaxRevocations = 64;
   static constexpr uint64_t kRangeDeletionTargetNs = 500'000'000;
 
   WriteWindow& declared_window_of(const Operation& write);
@@ -90,6 +94,7 @@ class LargeWriteGate {
   bool has_waiting_large_ = false;  // for the budget or the engine
   WriteWindow declared_ranges_{kMaxRangeDeletions, kRangeDeletionTargetNs};
   WriteWindow declared_deletions_{kMaxDeclaredWrites, WriteWindow::kNoLatencyTarget};  // of one key
+  WriteWindow declared_revocations_{kMaxRevocations, WriteWindow::kNoLatencyTarget};
   WriteWindow declared_others_{kMaxDeclaredWrites, WriteWindow::kNoLatencyTarget};
 };
 

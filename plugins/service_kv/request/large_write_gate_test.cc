@@ -40,10 +40,31 @@ struct LargeWriteGateTest : ::testing::Test {
     KvVersionedOperation erase{};
     erase.verb = KvVersionedVerb::erase;
     erase.end = view_of(end);
+    return keyspace_write(erase, allowance_bytes);
+  }
+  Operation* first_attempt(KvVersionedVerb verb) {
+    KvVersionedOperation request{};
+    request.verb = verb;
+    return keyspace_write(request, kFirstAllowanceBytes);
+  }
+  Operation* keyspace_write(const KvVersionedOperation& request, uint32_t allowance_bytes) {
     Operation& operation = writes.emplace_back(OperationKind::keyspace_write);
-    operation.payload = with_limits(encode_keyspace_command("__keyspace__/{k}", {&erase, 1}).view(),
-                                    {allowance_bytes});
+    operation.payload = with_limits(
+        encode_keyspace_command("__keyspace__/{k}", {&request, 1}).view(), {allowance_bytes});
     return &operation;
+  }
+  // Proposes as many of 600 first attempts as it may, resolves them, and returns their number.
+  size_t keyspace_round(KvVersionedVerb verb, KvCode code) {
+    std::vector<Operation*> waiting(600);
+    std::ranges::generate(waiting, [&] { return first_attempt(verb); });
+    const std::vector<Operation*> entered = enter(&gate, waiting);
+    now_ns += 1'000'000'000;  // a slow disk
+    for (Operation* operation : entered) {
+      operation->code = code;
+      operation->wanted_allowance = 4 << 20;
+      gate.resolved(*operation, now_ns);
+    }
+    return entered.size();
   }
 
   void serve_probes() {
@@ -210,6 +231,29 @@ TEST_F(LargeWriteGateTest, TheWindowOfRangeDeletionsShrinksWhileTheyAreSlow) {
   EXPECT_EQ(round("z", 8000), 16U);
   for (const size_t window : {16, 32}) EXPECT_EQ(round("", 8000), window) << "single keys";
   for (const size_t window : {4, 8, 16}) EXPECT_EQ(round("z", 100), window);
+}
+
+TEST_F(LargeWriteGateTest, OtherWritesPassTheFirstAttemptsOfRevocations) {
+  std::vector<Operation*> revocations(200);
+  std::ranges::generate(revocations, [&] { return first_attempt(KvVersionedVerb::revoke); });
+  ASSERT_LT(enter(&gate, revocations).size(), revocations.size());
+
+  EXPECT_TRUE(gate.try_enter(first_attempt(KvVersionedVerb::put), now_ns));
+  EXPECT_TRUE(gate.try_enter(first_attempt(KvVersionedVerb::erase), now_ns));
+  KvVersionedOperation repeated{};
+  repeated.verb = KvVersionedVerb::revoke;
+  EXPECT_TRUE(gate.try_enter(keyspace_write(repeated, 4 * kFirstAllowanceBytes), now_ns));
+}
+
+TEST_F(LargeWriteGateTest, RevocationsHaveASmallWindowThatPutsDoNotWiden) {
+  for (const size_t window : {16, 32, 64, 128, 256})
+    ASSERT_EQ(keyspace_round(KvVersionedVerb::put, KvCode::ok), window);
+
+  for (const size_t window : {16, 32, 64, 64})
+    EXPECT_EQ(keyspace_round(KvVersionedVerb::revoke, KvCode::ok), window);
+  EXPECT_EQ(keyspace_round(KvVersionedVerb::revoke, kOverAllowance), 64U);
+  EXPECT_EQ(keyspace_round(KvVersionedVerb::revoke, kOverAllowance), 16U);
+  EXPECT_EQ(keyspace_round(KvVersionedVerb::put, KvCode::ok), 512U);
 }
 
 TEST_F(LargeWriteGateTest, LargeAllowancesShareTheBudgetAndSmallOnesPassThem) {
