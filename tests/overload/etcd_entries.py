@@ -4,14 +4,13 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from entry import KEY_BYTES, PIPELINE, Dataset, Entry, http, text
-from flood import GATEWAY, PATIENCE_S, Parts
+from flood import GATEWAY, Parts
 from grpc_flood import Grpc
 from import_paths import TREE
 from writer import Writer
 import gateway
 from gateway import Object, prefix
 from grpc_client import METHODS, request_bytes
-from harness import wait_until
 
 # The defaults of docs/limits.md and docs/etcd.md.
 REQUEST_BYTES = 4 << 20
@@ -29,7 +28,7 @@ UNREAD_S = 4  # long enough for the results of writes to pile up
 
 DESCEND, BY_MOD, BY_VALUE = 2, 3, 4
 GREATER, NOT_EQUAL, VALUE = 1, 3, 3
-SMALL_LEASE, LONG_LEASE, REVOKED_LEASE, LOCK_LEASE = 1, 2, 3, 4
+SMALL_LEASE, LONG_LEASE, LOCK_LEASE = 1, 2, 4
 
 TOO_LARGE = "^3 the request covers too many keys or bytes"
 RESULT_TOO_LARGE = "^3 the result is too large; read a smaller range"
@@ -68,18 +67,9 @@ def put_all(writer: Writer, keys: list[str], value: bytes = b"1", lease: int = 0
 
 
 def stored(start: str, count: int, key_bytes: int = 0, value_bytes: int = 1, lease: int = 0) -> Dataset:
-    def grant(writer: Writer) -> bool:
-        """A revoked lease keeps its id until all its keys are deleted."""
-        try:
-            return bool(writer.etcd("Lease/LeaseGrant", ID=lease, TTL=86_400))
-        except AssertionError as error:
-            if "already exists" not in str(error):
-                raise
-            return False
-
     def store(writer: Writer) -> None:
         if lease and writer.etcd("Lease/LeaseTimeToLive", ID=lease).get("TTL") == -1:
-            wait_until(lambda: grant(writer), PATIENCE_S, "the lease can be granted again", 0.2)
+            writer.etcd("Lease/LeaseGrant", ID=lease, TTL=86_400)
         put_all(writer, numbered(start, count, key_bytes), text(value_bytes), lease=lease)
 
     return Dataset(store)
@@ -276,9 +266,16 @@ def watch_entries() -> list[Entry]:
 
 def lease_entries() -> list[Entry]:
     def revoke(form: str, count: int, key_bytes: int, value_bytes: int) -> Entry:
-        return grpc("Lease/LeaseRevoke", form, lambda _: {"ID": REVOKED_LEASE}, depth=PIPELINE, destroys=True,
-                    needs=(stored("revoked/", count, key_bytes, value_bytes, REVOKED_LEASE),), tolerated=NO_LEASE,
-                    linger_s=3)
+        lease = 0
+
+        def store(writer: Writer) -> None:
+            """Uses a new lease, because revocations of the previous run may still be waiting."""
+            nonlocal lease
+            lease = int(writer.etcd("Lease/LeaseGrant", TTL=86_400)["ID"])
+            stored("revoked/", count, key_bytes, value_bytes, lease).store(writer)
+
+        return grpc("Lease/LeaseRevoke", form, lambda _: {"ID": lease}, depth=PIPELINE, destroys=True,
+                    needs=(Dataset(store),), tolerated=NO_LEASE, linger_s=3)
 
     renewal = {"ID": SMALL_LEASE}
     return [
