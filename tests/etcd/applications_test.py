@@ -192,21 +192,34 @@ class Patroni(EtcdTest):
         self.sql(port, "create table t as select 7 as n")
         return primary, port
 
+    def raise_term(self, index):
+        """Returns the term after a write through the node."""
+        return retried(lambda: self.cluster.gateway(index).call("kv/put", key="raises the term"))["header"]["raft_term"]
+
+    def assert_no_term_below(self, floor, output):
+        """Patroni checks some responses after later ones, so it can also warn about a term that has only risen."""
+        for rejected in re.findall(r"node with term (\d+)\. Old known term", output):
+            self.assertGreaterEqual(int(rejected), floor, output)
+
     def test_the_primary_is_writable_again_after_an_outage_of_all_nodes(self):
         """Patroni rejects every node whose term is lower than one that it has seen."""
         primary, port = self.start_primary()
+        first_term = self.raise_term(0)
         lost = self.cluster.leader()
         lost.kill()
-        retried(lambda: self.cluster.gateway((lost.index + 1) % 3).put("raises the term"))
+        second_term = self.raise_term((lost.index + 1) % 3)
+        self.assertGreater(second_term, first_term)
         renewals = primary.output().count("the leader with the lock")
         primary.wait_for(lambda: primary.output().count("the leader with the lock") > renewals + 1, "renewals")
         for node in self.cluster.running():
             node.kill()
         primary.wait_for(lambda: self.sql(port, "select pg_is_in_recovery()") == "t", "the demotion", 2 * PATIENCE_S)
+        before_restart = primary.output()
         self.cluster.start()
         primary.wait_for(lambda: self.sql(port, "update t set n = n + 1 returning n") == "8", "the promotion",
                          2 * PATIENCE_S)
-        self.assertNotIn("Old known term", primary.output())
+        self.assert_no_term_below(first_term, before_restart)
+        self.assert_no_term_below(second_term, primary.output().removeprefix(before_restart))
 
     def test_a_failover(self):
         first, first_port = self.start_primary()
