@@ -185,7 +185,6 @@ class Patroni(EtcdTest):
 
     def start_primary(self):
         environment, self.postgres = programs.patroni_runtime()
-        self.start_cluster()
         self.environment = {**environment, "PATH": os.environ["PATH"], "HOME": str(self.directory)}
         primary, port = self.start_member("first")
         primary.wait_for(lambda: "the leader with the lock" in primary.output(), "the primary")
@@ -196,32 +195,30 @@ class Patroni(EtcdTest):
         """Returns the term after a write through the node."""
         return retried(lambda: self.cluster.gateway(index).call("kv/put", key="raises the term"))["header"]["raft_term"]
 
-    def assert_no_term_below(self, floor, output):
-        """Patroni checks some responses after later ones, so it can also warn about a term that has only risen."""
-        for rejected in re.findall(r"node with term (\d+)\. Old known term", output):
-            self.assertGreaterEqual(int(rejected), floor, output)
-
     def test_the_primary_is_writable_again_after_an_outage_of_all_nodes(self):
         """Patroni rejects every node whose term is lower than one that it has seen."""
-        primary, port = self.start_primary()
+        self.start_cluster()
         first_term = self.raise_term(0)
+        self.assertGreater(first_term, 1, "a node that forgot its term would go unnoticed")
+        primary, port = self.start_primary()
         lost = self.cluster.leader()
         lost.kill()
-        second_term = self.raise_term((lost.index + 1) % 3)
-        self.assertGreater(second_term, first_term)
+        self.assertGreater(self.raise_term((lost.index + 1) % 3), first_term)
         renewals = primary.output().count("the leader with the lock")
         primary.wait_for(lambda: primary.output().count("the leader with the lock") > renewals + 1, "renewals")
         for node in self.cluster.running():
             node.kill()
         primary.wait_for(lambda: self.sql(port, "select pg_is_in_recovery()") == "t", "the demotion", 2 * PATIENCE_S)
-        before_restart = primary.output()
         self.cluster.start()
         primary.wait_for(lambda: self.sql(port, "update t set n = n + 1 returning n") == "8", "the promotion",
                          2 * PATIENCE_S)
-        self.assert_no_term_below(first_term, before_restart)
-        self.assert_no_term_below(second_term, primary.output().removeprefix(before_restart))
+        # Patroni can reject correct responses: it checks some after newer ones, and its serializable reads can
+        # reach the node that missed the election. None of those has a term below the first.
+        for rejected in re.findall(r"node with term (\d+)\. Old known term", primary.output()):
+            self.assertGreaterEqual(int(rejected), first_term, primary.output())
 
     def test_a_failover(self):
+        self.start_cluster()
         first, first_port = self.start_primary()
         second, second_port = self.start_member("second")
         second.wait_for(lambda: self.sql(second_port, "select n from t") == "7", "the replica")
