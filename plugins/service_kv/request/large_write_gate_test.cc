@@ -36,15 +36,15 @@ struct LargeWriteGateTest : ::testing::Test {
   Operation* put(uint64_t bytes) {
     return write({{TxnVerb::put, view_of("key"), view_of(std::string(bytes, 'v'))}});
   }
-  Operation* keyspace_write(uint32_t allowance_bytes, const char* end = "") {
+  Operation* keyspace_write(uint32_t allowance_bytes) {
     KvVersionedOperation erase{};
     erase.verb = KvVersionedVerb::erase;
-    erase.end = view_of(end);
     return keyspace_write(erase, allowance_bytes);
   }
-  Operation* first_attempt(KvVersionedVerb verb) {
+  Operation* first_attempt(KvVersionedVerb verb, const char* end = "") {
     KvVersionedOperation request{};
     request.verb = verb;
+    request.end = view_of(end);
     return keyspace_write(request, kFirstAllowanceBytes);
   }
   Operation* keyspace_write(const KvVersionedOperation& request, uint32_t allowance_bytes) {
@@ -53,12 +53,15 @@ struct LargeWriteGateTest : ::testing::Test {
         encode_keyspace_command("__keyspace__/{k}", {&request, 1}).view(), {allowance_bytes});
     return &operation;
   }
-  // Proposes as many of 600 first attempts as it may, resolves them, and returns their number.
-  size_t keyspace_round(KvVersionedVerb verb, KvCode code) {
+  // Proposes as many of 600 first attempts as the gate admits, and returns those.
+  std::vector<Operation*> flood(KvVersionedVerb verb, const char* end = "") {
     std::vector<Operation*> waiting(600);
-    std::ranges::generate(waiting, [&] { return first_attempt(verb); });
-    const std::vector<Operation*> entered = enter(&gate, waiting);
-    now_ns += 1'000'000'000;  // a slow disk
+    std::ranges::generate(waiting, [&] { return first_attempt(verb, end); });
+    return enter(&gate, waiting);
+  }
+  // Resolves the writes after `took_ms`, and returns their number.
+  size_t resolve(const std::vector<Operation*>& entered, KvCode code, uint64_t took_ms) {
+    now_ns += took_ms * 1'000'000;
     for (Operation* operation : entered) {
       operation->code = code;
       operation->wanted_allowance = 4 << 20;
@@ -199,15 +202,9 @@ TEST_F(LargeWriteGateTest, OnlyRewritesWithAPlaceAreMeasuredAndEachKeyCountsOnce
 
 TEST_F(LargeWriteGateTest, TheWindowOfKeyspaceWritesGrowsUntilOneMeetsLargeValues) {
   const auto round = [&](KvCode code) {
-    std::vector<Operation*> waiting(600);
-    std::ranges::generate(waiting, [&] { return keyspace_write(kFirstAllowanceBytes); });
-    const std::vector<Operation*> entered = enter(&gate, waiting);
+    const std::vector<Operation*> entered = flood(KvVersionedVerb::erase);
     EXPECT_TRUE(gate.try_enter(put(100), now_ns));
-    for (Operation* operation : entered) {
-      operation->code = code;
-      operation->wanted_allowance = 4 << 20;
-      gate.resolved(*operation, now_ns);
-    }
+    resolve(entered, code, 0);
     EXPECT_FALSE(gate.try_enter(keyspace_write(kFirstAllowanceBytes), now_ns)) << "it overtakes";
     return entered.size();
   };
@@ -219,12 +216,7 @@ TEST_F(LargeWriteGateTest, TheWindowOfKeyspaceWritesGrowsUntilOneMeetsLargeValue
 
 TEST_F(LargeWriteGateTest, TheWindowOfRangeDeletionsShrinksWhileTheyAreSlow) {
   const auto round = [&](const char* end, uint64_t took_ms) {
-    std::vector<Operation*> waiting(600);
-    std::ranges::generate(waiting, [&] { return keyspace_write(kFirstAllowanceBytes, end); });
-    const std::vector<Operation*> entered = enter(&gate, waiting);
-    now_ns += took_ms * 1'000'000;
-    for (Operation* operation : entered) gate.resolved(*operation, now_ns);
-    return entered.size();
+    return resolve(flood(KvVersionedVerb::erase, end), KvCode::ok, took_ms);
   };
   for (const size_t window : {16, 32, 64}) EXPECT_EQ(round("z", 100), window);
   EXPECT_EQ(round("z", 2000), 64U);
@@ -234,9 +226,7 @@ TEST_F(LargeWriteGateTest, TheWindowOfRangeDeletionsShrinksWhileTheyAreSlow) {
 }
 
 TEST_F(LargeWriteGateTest, OtherWritesPassTheFirstAttemptsOfRevocations) {
-  std::vector<Operation*> revocations(200);
-  std::ranges::generate(revocations, [&] { return first_attempt(KvVersionedVerb::revoke); });
-  ASSERT_LT(enter(&gate, revocations).size(), revocations.size());
+  ASSERT_EQ(flood(KvVersionedVerb::revoke).size(), 16U);
 
   EXPECT_TRUE(gate.try_enter(first_attempt(KvVersionedVerb::put), now_ns));
   EXPECT_TRUE(gate.try_enter(first_attempt(KvVersionedVerb::erase), now_ns));
@@ -246,14 +236,18 @@ TEST_F(LargeWriteGateTest, OtherWritesPassTheFirstAttemptsOfRevocations) {
 }
 
 TEST_F(LargeWriteGateTest, RevocationsHaveASmallWindowThatPutsDoNotWiden) {
+  const auto round = [&](KvVersionedVerb verb, KvCode code) {
+    constexpr uint64_t kSlowDiskMs = 1000;
+    return resolve(flood(verb), code, kSlowDiskMs);
+  };
   for (const size_t window : {16, 32, 64, 128, 256})
-    ASSERT_EQ(keyspace_round(KvVersionedVerb::put, KvCode::ok), window);
+    ASSERT_EQ(round(KvVersionedVerb::put, KvCode::ok), window);
 
   for (const size_t window : {16, 32, 64, 64})
-    EXPECT_EQ(keyspace_round(KvVersionedVerb::revoke, KvCode::ok), window);
-  EXPECT_EQ(keyspace_round(KvVersionedVerb::revoke, kOverAllowance), 64U);
-  EXPECT_EQ(keyspace_round(KvVersionedVerb::revoke, kOverAllowance), 16U);
-  EXPECT_EQ(keyspace_round(KvVersionedVerb::put, KvCode::ok), 512U);
+    EXPECT_EQ(round(KvVersionedVerb::revoke, KvCode::ok), window);
+  EXPECT_EQ(round(KvVersionedVerb::revoke, kOverAllowance), 64U);
+  EXPECT_EQ(round(KvVersionedVerb::revoke, kOverAllowance), 16U);
+  EXPECT_EQ(round(KvVersionedVerb::put, KvCode::ok), 512U);
 }
 
 TEST_F(LargeWriteGateTest, LargeAllowancesShareTheBudgetAndSmallOnesPassThem) {
