@@ -20,6 +20,30 @@ constexpr uint64_t kStarvedNs = 1'000'000'000;
 constexpr uint64_t kLargestRequestsPerLoop = 4;
 constexpr uint32_t kOrderedClaimsPerPass = 256;
 
+// Decides when a claim that needs more than it was granted goes to the front of the queue. If such
+// claims queued again, a burst of them would advance together, and all could expire.
+class GrowthPriority {
+ public:
+  void note_grant(uint64_t bytes) { granted_bytes_ = std::max(granted_bytes_, bytes); }
+
+  // Small grants bypass the queue, so they give no priority.
+  bool try_use(uint64_t wanted_bytes) {
+    const bool has_outgrown_large_grant =
+        granted_bytes_ > MemoryPool::kSmallHolderBytes && wanted_bytes > granted_bytes_;
+    if (!has_outgrown_large_grant || uses_ == kMaxUses) return false;
+    ++uses_;
+    return true;
+  }
+
+ private:
+  // Enough to grow fourfold from 1 MiB to 256 MiB. Without a limit, the read of a value that keeps
+  // growing could starve other clients.
+  static constexpr uint32_t kMaxUses = 4;
+
+  uint64_t granted_bytes_ = 0;
+  uint32_t uses_ = 0;
+};
+
 }  // namespace
 
 bool MemoryPool::spares(uint64_t from, uint64_t to, uint64_t limit) const {
@@ -115,6 +139,7 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
 
   void close(MemoryClaim* claim) noexcept override {
     if (claim->waiter) cancel(claim);
+    if (claim == oldest_) priority_of_oldest_ = {};
     if (claim->kind == ClaimKind::ordered) {
       (claim->previous ? claim->previous->next : oldest_) = claim->next;
       (claim->next ? claim->next->previous : newest_) = claim->previous;
@@ -159,6 +184,9 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
     claim->expires_ns = clock_ns() + (is_crowded ? 0 : std::min(timeout_ns, UINT64_MAX / 2));
     if (claim->kind != ClaimKind::ordered) unordered_.push_back(claim);
     if (waiting_claims_++ == 0) place_ = budget_->waiting_.insert(budget_->waiting_.end(), this);
+    if (claim == oldest_ && priority_of_oldest_.try_use(bytes)) {
+      budget_->waiting_.splice(budget_->waiting_.begin(), budget_->waiting_, place_);
+    }
     budget_->wake();
   }
 
@@ -251,6 +279,7 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
 
   void end_wait(MemoryClaim* claim, bool granted) {
     if (granted) resize(claim, claim->wanted_bytes);
+    if (granted && claim == oldest_) priority_of_oldest_.note_grant(claim->wanted_bytes);
     dequeue(claim);
     budget_->decisions_.push_back({claim, granted});
   }
@@ -282,6 +311,7 @@ class MemoryBudget::Account final : public Implements<MemoryAccount> {
   uint64_t recent_bytes_ = 0;
   MemoryClaim* oldest_ = nullptr;  // of the ordered claims
   MemoryClaim* newest_ = nullptr;
+  GrowthPriority priority_of_oldest_;
   uint32_t shared_claims_ = 0;
   bool is_gone_ = false;
   std::optional<uint64_t> paused_since_ns_;

@@ -97,6 +97,62 @@ TEST_F(MemoryBudgetTest, LargeClaimsAreGrantedInOrderOfArrival) {
   EXPECT_EQ(third.granted, true);
 }
 
+struct RepeatedWaitTest : MemoryBudgetTest {
+  void grant(Request* request, uint64_t bytes) {
+    request->wait(bytes);
+    loop->advance();
+    ASSERT_EQ(request->granted, true);
+    request->hold.resize(0);
+  }
+  // Whether the request is served before another client's, which has waited longer.
+  bool is_served_first(Request* request, uint64_t bytes) {
+    Request& holder = exhaust();
+    Request& earlier = open();
+    earlier.wait(kLimit + 1);
+    request->wait(bytes);
+    loop->advance();
+    EXPECT_FALSE(request->granted) << "the budget is exhausted";
+    holder.hold.close();
+    loop->advance();
+    const bool was_first = request->granted == true;
+    earlier.hold.close();
+    loop->advance();
+    request->hold.resize(0);
+    return was_first;
+  }
+};
+
+TEST_F(RepeatedWaitTest, AClaimHasPriorityOnlyWhileItGrows) {
+  Request& request = open(ClaimKind::ordered);
+  grant(&request, 4 * kMiB);
+  EXPECT_TRUE(is_served_first(&request, 16 * kMiB));
+  EXPECT_FALSE(is_served_first(&request, 16 * kMiB));
+  EXPECT_FALSE(is_served_first(&request, 2 * kMiB));
+  EXPECT_FALSE(is_served_first(&request, 8 * kMiB)) << "it has had more before";
+  EXPECT_TRUE(is_served_first(&request, 48 * kMiB));
+}
+
+TEST_F(RepeatedWaitTest, AClaimThatKeepsGrowingLosesItsPriority) {
+  Request& request = open(ClaimKind::ordered);
+  grant(&request, 2 * kMiB);
+  for (const uint64_t mib : {3, 4, 5, 6}) EXPECT_TRUE(is_served_first(&request, mib * kMiB));
+  EXPECT_FALSE(is_served_first(&request, 7 * kMiB));
+}
+
+TEST_F(RepeatedWaitTest, ASmallGrantGivesNoPriority) {
+  Request& request = open(ClaimKind::ordered);
+  grant(&request, kMiB);
+  EXPECT_FALSE(is_served_first(&request, 4 * kMiB));
+}
+
+TEST_F(RepeatedWaitTest, TheClientsNextRequestDoesNotInheritThePriority) {
+  Request& first = open(ClaimKind::ordered);
+  Request& second = open(ClaimKind::ordered, &first);
+  grant(&first, 4 * kMiB);
+  first.hold.close();
+  EXPECT_FALSE(is_served_first(&second, 16 * kMiB));
+}
+
 TEST_F(MemoryBudgetTest, AWaitEndsWithItsTimeoutOrItsClient) {
   exhaust();
   Request& timed = open();
