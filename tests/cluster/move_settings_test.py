@@ -45,8 +45,12 @@ class MoveSettings(ClusterTest):
     def test_a_running_rebuild_follows_both_settings(self) -> None:
         cluster = self.start()
         first, _, third = cluster.nodes
-        first.served(None, "PATCH", SETTINGS, {"concurrent_moves": 2})
-        third.kill()
+        # If the node missed this change, it would need the control group's snapshot to learn the next one. That
+        # snapshot could wait behind a shard's.
+        first.served(None, "PATCH", SETTINGS, {"concurrent_moves": 1})
+        wait_until(lambda: third.served(None, "GET", SETTINGS).json()["concurrent_moves"] == 1, PATIENCE_S,
+                   "the setting on the third node", 0.1)
+        third.stop()
         for number in range(400):  # 25 minutes at the configured rate
             cluster.put(f"key-{number}", os.urandom(250_000))
         cluster.wait_logs_truncated(16)
