@@ -2,7 +2,8 @@
 //
 // Large holders share the limit, first come, first served. Small ones have an allowance beside it,
 // so that no flood of large requests stops them. One account at a time may overdraw, so requests
-// that hold some memory and wait for more cannot deadlock.
+// that hold some memory and wait for more cannot deadlock. A connection's oldest request that
+// outgrows a large grant goes to the front of the queue, so that one of a burst completes early.
 #ifndef GREY_COMMON_MEMORY_BUDGET_H_
 #define GREY_COMMON_MEMORY_BUDGET_H_
 
