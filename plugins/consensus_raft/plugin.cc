@@ -101,7 +101,8 @@ GREY_PLUGIN_DESCRIPTOR({
              .default_text = "4",
              .allowed = "1..256",
              .documentation = "Maximum concurrent snapshot transfers per node and direction. "
-                              "Others are queued."},
+                              "Others are queued. Shards and the control group are counted "
+                              "separately."},
             {.name = "snapshot_window",
              .type = "size",
              .default_text = "4MiB",

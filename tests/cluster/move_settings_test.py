@@ -45,17 +45,17 @@ class MoveSettings(ClusterTest):
     def test_a_running_rebuild_follows_both_settings(self) -> None:
         cluster = self.start()
         first, _, third = cluster.nodes
-        # If the node missed this change, it would need the control group's snapshot to learn the next one. That
-        # snapshot could wait behind a shard's.
+        first.served(None, "PATCH", SETTINGS, {"concurrent_moves": 2})  # waits for the feature level
+        third.kill()
+        # The node misses this change, so it needs the control group's snapshot to learn the next one.
         first.served(None, "PATCH", SETTINGS, {"concurrent_moves": 1})
-        wait_until(lambda: third.served(None, "GET", SETTINGS).json()["concurrent_moves"] == 1, PATIENCE_S,
-                   "the setting on the third node", 0.1)
-        third.stop()
         for number in range(400):  # 25 minutes at the configured rate
             cluster.put(f"key-{number}", os.urandom(250_000))
         cluster.wait_logs_truncated(16)
         third.start()
         wait_until(third.has_started, PATIENCE_S, "the restart")
+        wait_until(lambda: "the control group: installed a snapshot" in third.log(), PATIENCE_S,
+                   "the control group's snapshot")
 
         def receives(count: int) -> None:
             wait_until(lambda: f"grey_raft_snapshots_receiving {count}\n" in third.metrics(), PATIENCE_S,

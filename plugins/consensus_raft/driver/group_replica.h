@@ -41,7 +41,7 @@ class GroupReplica final : public Implements<Group>,
   GroupReplica(GroupHost* host, LogHandle* log, Restoration restored, StateMachine* machine,
                const GroupOptions& options);
 
-  uint32_t number() const { return number_; }
+  uint32_t number() const override { return number_; }
 
   // --- grey::Group
   Object* query(const char* interface_id) noexcept override;

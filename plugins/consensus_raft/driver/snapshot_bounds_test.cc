@@ -112,7 +112,33 @@ TEST_F(SnapshotBoundsTest, TransfersBeyondTheBoundWaitForTheirTurn) {
   EXPECT_EQ(senders.size(), 2u) << "a receiver that is busy was not tried";
 }
 
-// As one whose engine is full: nobody waits for it with a view and a turn of its leader's.
+// Node 1 leads both groups, so the shard holds the only slot of both the sender and the receiver.
+TEST_F(SnapshotTest, TheControlGroupDoesNotWaitForAShard) {
+  constexpr uint32_t kShard = 1;
+  settings_["snapshot_transfers"] = 1;
+  settings_["snapshot_rate"] = 128 << 10;  // 25 s for the shard
+  settings_["rebalance"] = 0;
+  for (uint32_t number = 1; number <= 3; ++number) {
+    states_[number].engines[kControlGroup].keep_all = true;
+    start(number);
+    for (const uint32_t group : {kControlGroup, kShard}) nodes_[number]->open(group, {1, 2, 3});
+  }
+  for (const uint32_t group : {kControlGroup, kShard}) put_many(1, group);
+  crash(behind_);
+  put_many(1, kControlGroup);
+  put_many(400, kShard);
+  ASSERT_EQ(leader_of(kControlGroup), leader_of(kShard));
+
+  start(behind_);
+  nodes_[behind_]->open(kShard, {1, 2, 3});
+  ASSERT_TRUE(world_.run_until([&] { return chunks_sent_ > 0; }, 10 * kSecond));
+  nodes_[behind_]->open(kControlGroup, {1, 2, 3});
+  ASSERT_TRUE(world_.run_until(
+      [&] { return equal_everywhere(expected_[kControlGroup], kControlGroup); }, 60 * kSecond));
+  EXPECT_EQ(nodes_[behind_]->machines[kControlGroup]->installs, 1u);
+  EXPECT_EQ(nodes_[behind_]->machines[kShard]->installs, 0u);
+}
+
 // As a node that has missed a split: it opens the other groups only after the last has caught up.
 TEST_F(SnapshotBoundsTest, OffersForUnknownGroupsDoNotHoldUpOthers) {
   settings_["snapshot_transfers"] = 1;

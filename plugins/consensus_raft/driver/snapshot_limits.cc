@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "grey/consensus.h"
+
 namespace grey::raft {
 
 void SnapshotLimits::override_rate(uint64_t bytes_per_second) {
@@ -25,7 +27,7 @@ uint64_t SnapshotLimits::reserve(SnapshotDirection direction, uint64_t bytes, ui
 }
 
 uint64_t SnapshotLimits::silence_ns() const {
-  constexpr uint64_t kSilenceNs = 30'000'000'000;
+  constexpr uint64_t kSilenceNs = 30'000'000'000;  // also covers the control group's small chunks
   constexpr uint64_t kLargestChunk = 8 << 20;  // one item of the state machine's may be a chunk
   const double bytes = static_cast<double>(transfers_) * kLargestChunk;
   return kSilenceNs + static_cast<uint64_t>(bytes * 1e9 / static_cast<double>(bytes_per_second_));
@@ -33,34 +35,38 @@ uint64_t SnapshotLimits::silence_ns() const {
 
 uint32_t SnapshotLimits::running(SnapshotDirection direction) {
   const std::lock_guard lock(mutex_);
-  return lane(direction).running;
+  return lane(direction).shards.running + lane(direction).control.running;
 }
+
+SnapshotSlot::SnapshotSlot(SnapshotLimits* limits, SnapshotDirection direction, uint32_t group)
+    : limits_(limits),
+      pool_(group == kControlGroup ? &limits->lane(direction).control
+                                   : &limits->lane(direction).shards) {}
 
 bool SnapshotSlot::take() {
   if (held_) return true;
   const std::lock_guard lock(limits_->mutex_);
-  SnapshotLimits::Lane& lane = limits_->lane(direction_);
-  auto place = std::find(lane.waiting.begin(), lane.waiting.end(), this);
-  if (place == lane.waiting.end()) place = lane.waiting.insert(lane.waiting.end(), this);
-  const auto ahead = static_cast<uint32_t>(place - lane.waiting.begin());
-  if (lane.running + ahead >= limits_->transfers_) return false;
-  lane.waiting.erase(place);
-  ++lane.running;
+  auto& waiting = pool_->waiting;
+  auto place = std::find(waiting.begin(), waiting.end(), this);
+  if (place == waiting.end()) place = waiting.insert(waiting.end(), this);
+  const auto ahead = static_cast<uint32_t>(place - waiting.begin());
+  if (pool_->running + ahead >= limits_->transfers_) return false;
+  waiting.erase(place);
+  ++pool_->running;
   held_ = true;
   return true;
 }
 
 bool SnapshotSlot::is_contended() const {
   const std::lock_guard lock(limits_->mutex_);
-  return !limits_->lane(direction_).waiting.empty();
+  return !pool_->waiting.empty();
 }
 
 void SnapshotSlot::give_back() {
   const std::lock_guard lock(limits_->mutex_);
-  SnapshotLimits::Lane& lane = limits_->lane(direction_);
-  if (held_) --lane.running;
+  if (held_) --pool_->running;
   held_ = false;
-  std::erase(lane.waiting, this);
+  std::erase(pool_->waiting, this);
 }
 
 }  // namespace grey::raft

@@ -44,10 +44,16 @@ class SnapshotLimits {
 
  private:
   friend class SnapshotSlot;
-  struct Lane {
+  struct SlotPool {
     uint32_t running = 0;
-    uint64_t free_at_ns = 0;
     std::vector<const void*> waiting;  // in the order in which they came
+  };
+  struct Lane {
+    uint64_t free_at_ns = 0;
+    SlotPool shards;
+    // A node learns the cluster's settings, members and access rules from the control group, so
+    // its small snapshot must not wait for the transfer of a shard, which can take hours.
+    SlotPool control;
   };
   Lane& lane(SnapshotDirection direction) { return lanes_[static_cast<size_t>(direction)]; }
 
@@ -63,8 +69,7 @@ class SnapshotLimits {
 // One transfer's permission to run; given back with it.
 class SnapshotSlot {
  public:
-  SnapshotSlot(SnapshotLimits* limits, SnapshotDirection direction)
-      : limits_(limits), direction_(direction) {}
+  SnapshotSlot(SnapshotLimits* limits, SnapshotDirection direction, uint32_t group);
   SnapshotSlot(const SnapshotSlot&) = delete;
   SnapshotSlot& operator=(const SnapshotSlot&) = delete;
   ~SnapshotSlot() { give_back(); }
@@ -73,12 +78,12 @@ class SnapshotSlot {
   // keeps its place there until give_back().
   bool take();
   void give_back();
-  // Whether another transfer waits for a slot.
+  // Whether another transfer waits for a slot of the same pool.
   bool is_contended() const;
 
  private:
   SnapshotLimits* limits_;
-  const SnapshotDirection direction_;
+  SnapshotLimits::SlotPool* pool_;  // guarded by the mutex of `limits_`
   bool held_ = false;
 };
 

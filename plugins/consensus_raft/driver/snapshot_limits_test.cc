@@ -2,10 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include "grey/consensus.h"
+
 namespace grey::raft {
 namespace {
 
 constexpr uint64_t kSecond = 1'000'000'000;
+constexpr uint32_t kShard = kControlGroup + 1;
 
 TEST(SnapshotLimitsTest, RateIsSharedAndNothingIsSavedUp) {
   SnapshotLimits limits(1000, 1);
@@ -43,7 +46,8 @@ TEST(SnapshotLimitsTest, OnlyADifferentRateCancelsReservations) {
 
 TEST(SnapshotLimitsTest, ExtraTransfersCanBeWithdrawn) {
   SnapshotLimits limits(1, 1);
-  SnapshotSlot a(&limits, SnapshotDirection::sending), b(&limits, SnapshotDirection::sending);
+  SnapshotSlot a(&limits, SnapshotDirection::sending, kShard);
+  SnapshotSlot b(&limits, SnapshotDirection::sending, kShard);
   EXPECT_TRUE(a.take());
   limits.set_extra_transfers(1);
   EXPECT_TRUE(b.take());
@@ -59,27 +63,48 @@ TEST(SnapshotLimitsTest, ASlowRateIsNotTakenForSilence) {
 
 TEST(SnapshotLimitsTest, TurnsComeInOrder) {
   SnapshotLimits limits(1, 2);
-  SnapshotSlot a(&limits, SnapshotDirection::sending), b(&limits, SnapshotDirection::sending);
-  SnapshotSlot c(&limits, SnapshotDirection::sending), d(&limits, SnapshotDirection::sending);
+  SnapshotSlot a(&limits, SnapshotDirection::sending, kShard);
+  SnapshotSlot b(&limits, SnapshotDirection::sending, kShard);
+  SnapshotSlot c(&limits, SnapshotDirection::sending, kShard);
+  SnapshotSlot d(&limits, SnapshotDirection::sending, kShard);
   EXPECT_TRUE(a.take());
   EXPECT_TRUE(a.take()) << "it has one";
   EXPECT_TRUE(b.take());
   EXPECT_FALSE(c.take());
   EXPECT_FALSE(d.take());
-  SnapshotSlot other(&limits, SnapshotDirection::receiving);
+  SnapshotSlot other(&limits, SnapshotDirection::receiving, kShard);
   EXPECT_TRUE(other.take()) << "directions do not share";
   a.give_back();
   EXPECT_FALSE(d.take()) << "c was first";
   EXPECT_TRUE(c.take());
   EXPECT_EQ(limits.running(SnapshotDirection::sending), 2u);
   {
-    SnapshotSlot gone(&limits, SnapshotDirection::sending);
+    SnapshotSlot gone(&limits, SnapshotDirection::sending, kShard);
     EXPECT_FALSE(gone.take());
   }
   b.give_back();
   EXPECT_TRUE(d.take());
   c.give_back();
   EXPECT_TRUE(a.take()) << "one that is gone does not wait";
+}
+
+TEST(SnapshotLimitsTest, TheControlGroupHasItsOwnBoundedSlots) {
+  SnapshotLimits limits(1, 1);
+  SnapshotSlot shard(&limits, SnapshotDirection::sending, kShard);
+  SnapshotSlot queued_shard(&limits, SnapshotDirection::sending, kShard);
+  SnapshotSlot control(&limits, SnapshotDirection::sending, kControlGroup);
+  SnapshotSlot queued_control(&limits, SnapshotDirection::sending, kControlGroup);
+  EXPECT_TRUE(shard.take());
+  EXPECT_FALSE(queued_shard.take());
+  EXPECT_TRUE(control.take());
+  EXPECT_FALSE(control.is_contended()) << "the waiting shard could not use its slot";
+  EXPECT_EQ(limits.running(SnapshotDirection::sending), 2u);
+
+  EXPECT_FALSE(queued_control.take());
+  EXPECT_TRUE(control.is_contended());
+  control.give_back();
+  EXPECT_FALSE(queued_shard.take());
+  EXPECT_TRUE(queued_control.take());
 }
 
 }  // namespace

@@ -17,6 +17,7 @@ class SnapshotOwner {
   virtual GroupHost* group_host() = 0;
   // The deadline of a sender or of the receiver may have become this one.
   virtual void wake_at(uint64_t deadline_ns) = 0;
+  virtual uint32_t number() const = 0;
   virtual std::string group_name() const = 0;
   virtual std::string peer_name(ReplicaId peer) = 0;
   virtual StateMachine* state_machine() = 0;

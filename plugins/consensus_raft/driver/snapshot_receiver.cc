@@ -26,7 +26,8 @@ SnapshotReceiver::SnapshotReceiver(SnapshotOwner* owner, ReplicaId leader, LogPo
     : owner_(owner),
       leader_(leader),
       snapshot_(snapshot),
-      slot_(&owner->group_host()->snapshot_limits(), SnapshotDirection::receiving) {}
+      slot_(&owner->group_host()->snapshot_limits(), SnapshotDirection::receiving,
+            owner->number()) {}
 
 void SnapshotReceiver::start() {
   heard_ns_ = now();

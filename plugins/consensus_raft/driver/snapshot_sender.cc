@@ -25,7 +25,7 @@ constexpr uint64_t kSlowRetryNs = 10'000'000'000;
 SnapshotSender::SnapshotSender(SnapshotOwner* owner, ReplicaId peer)
     : owner_(owner),
       peer_(peer),
-      slot_(&owner->group_host()->snapshot_limits(), SnapshotDirection::sending) {}
+      slot_(&owner->group_host()->snapshot_limits(), SnapshotDirection::sending, owner->number()) {}
 
 std::optional<LogIndex> SnapshotSender::index() const {
   if (!reader_ || ended()) return std::nullopt;
