@@ -82,7 +82,8 @@ void Control::start(const GenesisRecord& record, uint32_t own_number,
   topology_ = make_topology(record, own_number, election_timeout_ns);
   // Genesis has told the links of these; some may have gone since.
   for (const ClusterMember& member : record.members) {
-    if (member.number != own_number) addresses_[member.number] = member.raft_address;
+    if (member.number == own_number) continue;
+    contacts_[member.number] = {.address = member.raft_address, .instance = member.instance};
   }
   const Identity own = own_identity(host_);
   set_level_in_doubt(own.level >= kKeyspaceLevel);
@@ -321,14 +322,16 @@ void Control::meet_members() {
       host_->peers()->assign(number, nullptr, "", nullptr);
       continue;
     }
-    std::string& known = addresses_[number];
-    if (known == member.raft_address) continue;
-    known = member.raft_address;
-    host_->peers()->assign(number, known.c_str(), member.node_id.c_str(), member.instance.data());
+    // If a recovery lost the admission of a member that a peer had introduced, its number can now
+    // belong to another data directory at the same address.
+    const Contact contact{.address = member.raft_address, .instance = member.instance};
+    if (std::exchange(contacts_[number], contact) == contact) continue;
+    host_->peers()->assign(number, member.raft_address.c_str(), member.node_id.c_str(),
+                           member.instance.data());
   }
   for (uint32_t number = 1; number < topology_->control->cluster.next_number; ++number) {
     if (!is_retired_number(*topology_->control, number)) continue;
-    addresses_.erase(number);
+    contacts_.erase(number);
     host_->peers()->assign(number, nullptr, "", nullptr);
   }
 }
@@ -340,14 +343,17 @@ void Control::set_expelled(const std::string& /*why*/) {
   }
 }
 
-// Numbers are never used again, so one that is not known is new.
+// Learns of members that the control state here does not have yet. If a recovery has given a number
+// to another data directory, the new member may be the only one that can update that state.
 void Control::meet(const std::vector<ClusterMember>& members) {
   for (const ClusterMember& member : members) {
-    if (topology_->control->member(member.number) || addresses_.contains(member.number)) continue;
+    if (topology_->control->member(member.number)) continue;
+    const auto known = contacts_.find(member.number);
+    if (known != contacts_.end() && known->second.instance == member.instance) continue;
     if (is_retired_number(*topology_->control, member.number)) continue;
     log_line(host_, LogLevel::info, member.node_id, " at ", member.raft_address,
              " joined the cluster while this node was offline");
-    addresses_[member.number] = member.raft_address;
+    contacts_[member.number] = {.address = member.raft_address, .instance = member.instance};
     host_->peers()->assign(member.number, member.raft_address.c_str(), member.node_id.c_str(),
                            member.instance.data());
   }

@@ -85,6 +85,13 @@ class Control final : public JobComponent, private ControlObserver {
   void hand_on_keys();
   Loop* control_loop();
 
+  // What the links were last told about a member.
+  struct Contact {
+    std::string address;
+    Uuid instance{};
+    bool operator==(const Contact&) const = default;
+  };
+
   RouterShared* shared_;
   Host* host_;
   const Begin begin_;
@@ -93,7 +100,7 @@ class Control final : public JobComponent, private ControlObserver {
   std::shared_ptr<const Topology> topology_;
   std::unique_ptr<ControlWriter> writer_;
   std::vector<std::unique_ptr<Local>> locals_;  // by loop, each made and used there
-  std::map<uint32_t, std::string> addresses_;   // of the members that the links know, by number
+  std::map<uint32_t, Contact> contacts_;        // of the members that the links know, by number
   std::set<uint32_t> expelled_;                 // members that are gone, and refused by the links
   uint32_t raised_level_ = 0;                   // that the data directory was made to name
   Alarm prepare_again_{&scope_, [this] { prepare_levels(); }};  // after a failed write

@@ -138,7 +138,10 @@ void Network::heal() {
   }
 }
 
-void TestPeers::assign(uint32_t number, const char* address, const char*, const uint8_t*) noexcept {
+void TestPeers::assign(uint32_t number, const char* address, const char*,
+                       const uint8_t* instance_uuid) noexcept {
+  instances[number] = {};
+  if (instance_uuid) std::copy_n(instance_uuid, 16, instances[number].begin());
   addresses_[number] = address ? address : "";
   node_->network->world->soon([host = node_->host.get(), node = node_] {
     if (node->host.get() == host && host) host->test_peers.update();

@@ -3,6 +3,7 @@
 #ifndef GREY_SERVICE_KV_TESTING_H_
 #define GREY_SERVICE_KV_TESTING_H_
 
+#include <array>
 #include <functional>
 #include <list>
 #include <map>
@@ -113,6 +114,7 @@ class TestPeers final : public testkit::Service<Peers> {
   PeerHandler* handler = nullptr;
   Status send_result = ok_status();
   uint64_t sent = 0;
+  std::map<uint32_t, std::array<uint8_t, 16>> instances;  // as last assigned, by number
 
  private:
   friend class TestNode;
