@@ -47,7 +47,8 @@ class Bulk(ClientTest):
         step = respond(200, {"deleted": 10, "more": True})
         run.proxy.script("DELETE", step, respond(502, "from a proxy"))
         self.assertEqual((client.delete_prefix(prefix), len(client.scan(run.name))), (12, 1))
-        for later in (STARTING, respond(200, {"deleted": 0, "more": True})):
-            run.proxy.script("DELETE", step, then=later)
+        # Each call has its own prefix, so that a late retry of the previous call cannot consume its first step.
+        for suffix, later in (("refused", STARTING), ("stalled", respond(200, {"deleted": 0, "more": True}))):
+            run.proxy.script(rf"DELETE \S*{suffix}", step, then=later)
             with self.raises("UnknownOutcome"):
-                client.delete_prefix(prefix, timeout=1)
+                client.delete_prefix(prefix + suffix, timeout=1)
