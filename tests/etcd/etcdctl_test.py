@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """etcdctl 3.5 with its default settings, in plaintext and with TLS, certificates and roles."""
 import json
+import re
 import subprocess
 
 from etcd_fixture import PATIENCE_S, EtcdTest, Program, installed, main, wait_until
@@ -66,6 +67,10 @@ class Plaintext(EtcdctlTest):
             node.kill()
         self.assertIn("no leader", self.etcdctl("--command-timeout=5s", "member", "list", succeeds=False))
 
+    def open_watches(self):
+        gauges = [re.search(r"(?m)^grey_kv_watches (\S+)$", node.metrics()) for node in self.cluster.nodes]
+        return sum(float(gauge[1]) for gauge in gauges)
+
     def test_locks_queue_in_order_across_a_failover(self):
         """etcdctl's lock is the Mutex of Go's concurrency package."""
         self.start_cluster()
@@ -75,6 +80,10 @@ class Plaintext(EtcdctlTest):
         for number in range(3):
             contenders.append(self.background(f"lock{number}", "lock", "--ttl=60", "name"))
             contenders[-1].wait_for(lambda: len(client.items(**prefix("name/"))) == number + 1, "its key")
+        # A key is visible before its writer has the response, and etcdctl exits if that response is lost.
+        # The holder has its response once it prints its key, and a waiter once it watches its predecessor.
+        contenders[0].wait_for(lambda: "name/" in contenders[0].output(), "the lock")
+        wait_until(lambda: self.open_watches() == 2, PATIENCE_S, "the watches of both waiters", 0.1)
         leader.kill()
         for number, contender in enumerate(contenders):
             contender.wait_for(lambda: "name/" in contender.output(), "the lock")
