@@ -1,5 +1,5 @@
 """More scenarios for every client: batches and prefix deletes, which have no session."""
-from fault_proxy import DROP_RESPONSE, respond
+from fault_proxy import DROP_RESPONSE, refuse, respond
 from fixture import ClientTest, scenario
 from remote import Op
 from scenarios_test import STARTING
@@ -52,3 +52,17 @@ class Bulk(ClientTest):
             run.proxy.script(rf"DELETE \S*{suffix}", step, then=later)
             with self.raises("UnknownOutcome"):
                 client.delete_prefix(prefix + suffix, timeout=1)
+
+    @scenario
+    def test_a_prefix_delete_that_lost_a_response(self, run):
+        """The lost response counted the only deleted key, so later steps report none."""
+        client, stalled = run.connect(), respond(200, {"deleted": 0, "more": True})
+        busy = refuse(429, "busy", "Retry-After: 600")  # ends the call at once
+        for suffix, later in (("refused", busy), ("stalled", stalled)):
+            client.put(f"{run.name}/{suffix}", "")
+            run.proxy.script(rf"DELETE \S*{suffix}", DROP_RESPONSE, stalled, then=later)
+            with self.raises("UnknownOutcome"):
+                client.delete_prefix(f"{run.name}/{suffix}", timeout=2)
+        run.proxy.script(r"DELETE \S*untouched", stalled, then=busy)
+        with self.raises("Unavailable"):
+            client.delete_prefix(f"{run.name}/untouched")

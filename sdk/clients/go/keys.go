@@ -108,18 +108,19 @@ func (c *Client) DeletePrefix(ctx context.Context, prefix string) (int, error) {
 	}
 	query := map[string]string{"prefix": prefix}
 	r := request{method: "DELETE", path: "/v1/kv", query: query, effect: repeatableWrite}
-	deleted, deadline := 0, c.deadline(ctx)
+	deleted, mayHaveDeleted, deadline := 0, false, c.deadline(ctx)
 	for {
 		var step struct {
 			Deleted int
 			More    bool
 			Next    string
 		}
-		_, err := c.callJSON(ctx, r, &step)
+		result, err := c.callJSON(ctx, r, &step)
 		if err != nil && details(err).Status == 400 && query["cursor"] != "" {
 			delete(query, "cursor") // Nodes before version 0.5.0 reject it.
 			continue
 		}
+		mayHaveDeleted = mayHaveDeleted || step.Deleted > 0 || result != nil && result.mayBeRepeat
 		if step.Next != "" {
 			query["cursor"] = step.Next
 		}
@@ -128,10 +129,14 @@ func (c *Client) DeletePrefix(ctx context.Context, prefix string) (int, error) {
 		} else if step.More && (!sleep(ctx, 100*time.Millisecond) || time.Now().After(deadline)) {
 			err = newError(ErrUnavailable, "the prefix delete made no progress").because(ctx.Err())
 		}
-		if deleted > 0 && errors.Is(err, ErrUnavailable) {
+		if mayHaveDeleted && errors.Is(err, ErrUnavailable) {
+			progress := "some keys were deleted"
+			if deleted == 0 {
+				progress = "keys may have been deleted"
+			}
 			e := details(err)
 			e.kind = ErrUnknownOutcome
-			e.Message = "some keys were deleted, and more may remain: " + e.Message
+			e.Message = progress + ", and more may remain: " + e.Message
 		}
 		if err != nil || !step.More {
 			return deleted, err

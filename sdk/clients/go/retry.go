@@ -101,6 +101,7 @@ func (c *Client) try(
 		}
 	}
 	if failure == nil {
+		result.mayBeRepeat = past.mayHaveApplied
 		return result, nil
 	}
 	wasSlow := time.Since(a.route.sentAt) >= timeout*3/4

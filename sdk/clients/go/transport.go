@@ -49,6 +49,8 @@ type response struct {
 	header http.Header
 	body   []byte
 	stream io.ReadCloser // instead of the body
+
+	mayBeRepeat bool // an earlier attempt of this write may have been applied
 }
 
 func (r *response) malformed(fault string) error {

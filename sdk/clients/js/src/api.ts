@@ -215,7 +215,9 @@ export class Api {
       if (!hasSlot) throw finalError(refusal ?? queueError(), mayHaveApplied, true);
       const timeouts = this.#timeouts(deadline(), slowAttempts, attemptMs);
       const failure = await this.#try(withToken(request, token), timeouts, call);
-      if (!(failure instanceof Failure)) return failure;
+      if (!(failure instanceof Failure)) {
+        return Object.assign(failure, { mayBeRepeat: mayHaveApplied });
+      }
       const { status, code } = failure;
       mayHaveApplied ||= Boolean(request.isWrite) && failure.mayHaveApplied;
       if (failure.wasSlow) slowAttempts++;

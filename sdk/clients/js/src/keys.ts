@@ -11,7 +11,7 @@ import {
 } from "./data.js";
 import { GreyError, ignore, NotFound, Unavailable, UnknownOutcome } from "./errors.js";
 import { now, sleep } from "./timing.js";
-import type { Request } from "./transport.js";
+import type { Request, Response } from "./transport.js";
 
 export interface ReadOptions extends Limits {
   /** Any replica may respond, even without a quorum. The items have `ageMs`. */
@@ -71,7 +71,7 @@ async function deleteStep(
   prefix: Data,
   cursor: string,
   limits: Limits,
-): Promise<DeleteStep> {
+): Promise<Response> {
   const request: Request = {
     method: "DELETE",
     path: "/v1/kv",
@@ -80,7 +80,7 @@ async function deleteStep(
     resend: "freely",
   };
   try {
-    return (await api.call(request, limits)).json<DeleteStep>();
+    return await api.call(request, limits);
   } catch (error) {
     if (!(error instanceof GreyError) || error.status !== 400 || !cursor) throw error;
     return deleteStep(api, prefix, "", limits); // nodes before version 0.5.0 reject a cursor
@@ -92,20 +92,23 @@ export async function deletePrefix(api: Api, prefix: Data, limits: Limits): Prom
     throw new TypeError("the prefix must not be empty: that would delete every key");
   }
   let [deleted, progressAt, cursor] = [0, now(), ""];
+  let mayHaveDeleted = false;
   try {
     do {
-      const step = await deleteStep(api, prefix, cursor, limits);
+      const response = await deleteStep(api, prefix, cursor, limits);
+      const step = response.json<DeleteStep>();
       cursor = step.next ?? cursor;
       deleted += step.deleted;
+      mayHaveDeleted ||= deleted > 0 || response.mayBeRepeat;
       if (!step.more) return deleted;
       if (step.deleted > 0) progressAt = now();
       else await sleep(100, limits.signal);
     } while (now() - progressAt < (limits.timeoutMs ?? api.timeoutMs));
     throw new Unavailable("the prefix delete made no progress");
   } catch (error) {
-    if (!(error instanceof Unavailable) || deleted === 0) throw error;
-    const message = `${deleted} keys were deleted, and more may remain: ${error.message}`;
-    throw new UnknownOutcome(message, error.code);
+    if (!(error instanceof Unavailable) || !mayHaveDeleted) throw error;
+    const progress = deleted > 0 ? `${deleted} keys were deleted` : "keys may have been deleted";
+    throw new UnknownOutcome(`${progress}, and more may remain: ${error.message}`, error.code);
   }
 }
 

@@ -35,6 +35,8 @@ export class Failure extends GreyError {
 
 export class Response {
   body = Buffer.alloc(0);
+  /** An earlier attempt of this write may have been applied. */
+  mayBeRepeat = false;
 
   constructor(
     readonly route: Route,

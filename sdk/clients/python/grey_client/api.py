@@ -138,7 +138,7 @@ class Api:
                 turn.end_attempt()
         if proves_health and not request.defers_verdict:
             itinerary.served(route)
-        return response
+        return replace(response, may_be_repeat=True) if call.may_have_applied else response
 
     def _retry(self, request: Request, call: Call) -> Response:
         try:

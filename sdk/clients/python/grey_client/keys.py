@@ -63,11 +63,14 @@ def delete_prefix(api: Api, prefix: Data, timeout: float) -> int:
     if not to_bytes(prefix):
         raise ValueError("the prefix must not be empty: that would delete every key")
     deleted, deadline, cursor = 0, now() + timeout, ""
+    may_have_deleted = False
     try:
         while (remaining := deadline - now()) > 0:
-            step = delete_step(api, prefix, cursor, remaining).json()
+            response = delete_step(api, prefix, cursor, remaining)
+            step = response.json()
             cursor = step.get("next", cursor)
             deleted += step["deleted"]
+            may_have_deleted |= deleted > 0 or response.may_be_repeat
             if not step["more"]:
                 return deleted
             if step["deleted"]:
@@ -76,9 +79,10 @@ def delete_prefix(api: Api, prefix: Data, timeout: float) -> int:
                 pause(current_scope(), 0.1)
         raise Unavailable("the prefix delete made no progress")
     except Unavailable as error:
-        if not deleted:
+        if not may_have_deleted:
             raise
-        raise UnknownOutcome(f"{deleted} keys were deleted, and more may remain: {error}", error.code) from error
+        progress = f"{deleted} keys were deleted" if deleted else "keys may have been deleted"
+        raise UnknownOutcome(f"{progress}, and more may remain: {error}", error.code) from error
 
 
 class Scan(Iterator[Item]):

@@ -50,6 +50,7 @@ class Response:
     connection: Connection
     http: HTTPResponse
     body: bytes
+    may_be_repeat: bool = False  # an earlier attempt of this write may have been applied
 
     @property
     def endpoint(self) -> Endpoint:
