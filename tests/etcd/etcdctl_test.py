@@ -83,14 +83,14 @@ class Plaintext(EtcdctlTest):
         # A key is visible before its writer has the response, and etcdctl exits if that response is lost.
         # The holder has its response once it prints its key, and a waiter once it watches its predecessor.
         contenders[0].wait_for(lambda: "name/" in contenders[0].output(), "the lock")
-        wait_until(lambda: self.open_watches() == 2, PATIENCE_S, "the watches of both waiters", 0.1)
+        contenders[-1].wait_for(lambda: self.open_watches() == 2, "the watches of both waiters")
         leader.kill()
         for number, contender in enumerate(contenders):
             contender.wait_for(lambda: "name/" in contender.output(), "the lock")
             self.assertFalse(any("name/" in later.output() for later in contenders[number + 1:]))
             wait_until(lambda: self.cluster.nodes[(leader.index + 1) % 3].state() == "degraded", PATIENCE_S, "leaders")
             contender.process.terminate()
-            contender.process.wait(PATIENCE_S)
+            self.assertEqual(contender.process.wait(PATIENCE_S), 0, contender.output())
 
 
 class Secured(EtcdctlTest):
