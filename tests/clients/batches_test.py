@@ -62,7 +62,12 @@ class Bulk(ClientTest):
             client.put(f"{run.name}/{suffix}", "")
             run.proxy.script(rf"DELETE \S*{suffix}", DROP_RESPONSE, stalled, then=later)
             with self.raises("UnknownOutcome"):
-                client.delete_prefix(f"{run.name}/{suffix}", timeout=2)
+                client.delete_prefix(f"{run.name}/{suffix}", timeout=3)
+            self.assertIsNone(client.get(f"{run.name}/{suffix}"))
+        continued = respond(200, {"deleted": 0, "more": True, "next": "cursor"})
+        run.proxy.script(r"DELETE \S*mixed", continued, DROP_RESPONSE, refuse(400, "bad_request"), then=busy)
+        with self.raises("UnknownOutcome"):
+            client.delete_prefix(f"{run.name}/mixed")
         run.proxy.script(r"DELETE \S*untouched", stalled, then=busy)
         with self.raises("Unavailable"):
             client.delete_prefix(f"{run.name}/untouched")

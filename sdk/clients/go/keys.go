@@ -123,6 +123,8 @@ func (c *Client) DeletePrefix(ctx context.Context, prefix string) (int, error) {
 		mayHaveDeleted = mayHaveDeleted || step.Deleted > 0 || result != nil && result.mayBeRepeat
 		if step.Next != "" {
 			query["cursor"] = step.Next
+			// An old node's rejection of the cursor hides the step's earlier attempts.
+			mayHaveDeleted = true
 		}
 		if deleted += step.Deleted; step.Deleted > 0 {
 			deadline = c.deadline(ctx)

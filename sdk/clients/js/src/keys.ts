@@ -99,7 +99,8 @@ export async function deletePrefix(api: Api, prefix: Data, limits: Limits): Prom
       const step = response.json<DeleteStep>();
       cursor = step.next ?? cursor;
       deleted += step.deleted;
-      mayHaveDeleted ||= deleted > 0 || response.mayBeRepeat;
+      // A cursor counts too: an old node's rejection of it hides the step's earlier attempts.
+      mayHaveDeleted ||= deleted > 0 || response.mayBeRepeat || cursor !== "";
       if (!step.more) return deleted;
       if (step.deleted > 0) progressAt = now();
       else await sleep(100, limits.signal);

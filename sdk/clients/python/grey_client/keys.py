@@ -70,7 +70,8 @@ def delete_prefix(api: Api, prefix: Data, timeout: float) -> int:
             step = response.json()
             cursor = step.get("next", cursor)
             deleted += step["deleted"]
-            may_have_deleted |= deleted > 0 or response.may_be_repeat
+            # A cursor counts too: an old node's rejection of it hides the step's earlier attempts.
+            may_have_deleted |= deleted > 0 or response.may_be_repeat or bool(cursor)
             if not step["more"]:
                 return deleted
             if step["deleted"]:
