@@ -83,6 +83,10 @@ uint64_t LeaseLimitClient::total() const {
 void LeaseLimitClient::step() {
   if (has_converged()) {
     revoke(large_.leases.empty() ? small_ : large_);
+  } else if (is_stopped_ && small_.leases.size() > kSmallTenantLeases) {
+    // Grants that queued during an outage can give the small tenant most of the leases. The large
+    // one then stays within its shard's share, where the cluster's total is not checked.
+    revoke(small_);
   } else if (total() > kSimMaxLeases) {
     revoke(large_);
   } else {
