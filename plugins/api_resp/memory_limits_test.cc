@@ -65,11 +65,11 @@ TEST_F(PartlyReadReplyTest, IsChargedBesideTheNextOne) {
 }
 
 TEST_F(PartlyReadReplyTest, EndsItsConnectionOnlyIfOthersNeedTheMemory) {
-  uint64_t now_ns = host_.loop(0)->now_ns();
+  read_almost_all();
+  uint64_t now_ns = host_.loop(0)->now_ns();  // must not precede the session's last activity
   const auto pass_seconds = [&](int count) {
     for (int i = 0; i < count; ++i) session_->check_time(now_ns += 1'000'000'000);
   };
-  read_almost_all();
   pass_seconds(5);
   EXPECT_FALSE(stream_.aborted);
 
